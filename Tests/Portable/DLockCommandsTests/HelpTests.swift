@@ -3,6 +3,8 @@ import Testing
 
 @testable import DLockCommands
 
+/// Keeps the `--help` pages of all `dlock` subcommands readable: they fit the terminal, begin with an example, and
+/// group their options under short headings.
 @Suite struct HelpTests {
     private static let commands = DLock.configuration.subcommands.map { $0.configuration.commandName ?? "" }
 

@@ -1,7 +1,9 @@
 import DistributedLocks
 import Testing
 
-/// Compiled without upcoming features, as most packages are. There an async method leaves the caller's actor.
+/// The scoped lock methods must be usable from a target that is compiled without upcoming Swift features, as most
+/// packages are. There a nonisolated async method leaves the caller's actor. That this file compiles is half of the
+/// test.
 @Suite struct DefaultSettingsTests {
     /// Not `Sendable`.
     final class Account {
@@ -69,6 +71,7 @@ import Testing
         await lease.release()
     }
 
+    /// Source compatibility with commit 4e0df35 of this package: these bodies need no `@concurrent`.
     @Test func `Bodies in the current task that compiled with 4e0df35 need no change`() async throws {
         let (account, catalog, bank) = (Account(), try locks.readWriteLock("catalog"), Bank())
         try await locks.lock("b").withLockInCurrentTask { _ in account.saves += try await bank.deposit(locks) }

@@ -3,6 +3,9 @@ import Testing
 
 @testable import KubernetesLocks
 
+/// A request to the Kubernetes API server can time out while it waits for a pooled connection (`missedTurn`). If the
+/// server answered other requests meanwhile, that is only a backlog in this client. It is retried without backoff,
+/// since the request has cost the server nothing.
 @Suite struct BacklogTests {
     @Test func `A timeout in the connection pool is an outage only if the server was silent meanwhile`() {
         let start = LeaseClock.Instant(offset: .zero)

@@ -7,6 +7,8 @@ import Testing
 
 @testable import KubernetesLocks
 
+/// How the Kubernetes store finds its cluster and credentials: in a kubeconfig, or in a pod's service account, for
+/// which `folder` stands. Tokens must follow changes of their file, and no error may show a secret ("sesame").
 @Suite struct ClusterChoiceTests {
     private let folder: TemporaryFolder
 

@@ -5,11 +5,16 @@ import Testing
 
 @testable import KubernetesLocks
 
-/// The rules of one Lease, without a server.
+/// The rules of one Kubernetes Lease, without a server. A lock's holders and waiters are kept in an annotation of its
+/// Lease. The API server expires nothing, so clients remove each other's entries, but never a holder before its own
+/// deadline. `spec` mirrors the holder for other libraries such as client-go, whose holders are called foreign.
+///
+/// A free lock is first offered to the next waiter, which may be dead. That waiter has 3 s to accept with a write.
 @Suite struct LeaseTests {
     private static let start = UnixTime(microseconds: 1_800_000_000_000_000)
 
     private let name: LockName
+    /// The Lease as the server would store it.
     private var json: JSON
 
     init() throws {
@@ -22,6 +27,8 @@ import Testing
     private func instant(_ seconds: Int) -> LeaseClock.Instant { .init(offset: .seconds(seconds)) }
     private func owner(_ number: UInt64) -> OwnerID { OwnerID(high: 1, low: number) }
 
+    /// The Lease as a client receives it at `seconds`. The server's clock is ahead by `skew` seconds, and is trusted to
+    /// within `margin` (`nil`: not at all). `last` is that client's previous view.
     private func view(
         at seconds: Int = 0,
         skew: Int = 0,
@@ -33,6 +40,7 @@ import Testing
         return LeaseView(name, try LeaseObject(json), after: last, server: server, margin: margin, at: now)
     }
 
+    /// Writes as a client does: drops expired entries, applies `body`, offers a free lock, and stores the next version.
     @discardableResult
     private mutating func write<Value>(
         by client: UInt64 = 1,
@@ -63,6 +71,8 @@ import Testing
         )
     }
 
+    /// Client `number` asks for the lock, with a lease of 30 s. Asking again renews, accepts an offer, or is a waiter's
+    /// heartbeat. `place` is the queue position to which a removed waiter returns.
     @discardableResult
     private mutating func ask(_ number: UInt64, at seconds: Int = 0, place: Int64 = 0) throws -> LockRecord.Answer {
         let claimant = claimant(number).queued(at: place)
@@ -77,6 +87,7 @@ import Testing
         for number in 1...4 as ClosedRange<UInt64> { try ask(number) }
         let (first, place) = (owner(1), try #require(view().annotation.record[owner(2)]).place)
         try write { annotation, _ in annotation.record.remove(first) }
+        // Only the watches of 2, which has the offer, and of 3, which removes an expired offer, get events.
         #expect(try [1, 2, 3, 4].map(LeaseObject(json).wakes) == [false, true, true, false])
         #expect(
             try [2, 3, 4].map { try view().nextCheck(for: [owner($0)], at: instant(0)) } == [
@@ -95,6 +106,7 @@ import Testing
         #expect(try view(at: 40).nextCheck(for: [owner(4)], at: instant(40)) == instant(43))
     }
 
+    /// Back-to-back hand-overs would keep new waiters from getting their writes through.
     @Test mutating func `In a long queue the acceptance of an offer waits briefly for one arrival`() throws {
         for number in 1...6 as ClosedRange<UInt64> { try ask(number) }
         let first = owner(1)
@@ -114,6 +126,8 @@ import Testing
         #expect(try states == ["2 held", "3 offered"])
     }
 
+    /// Writes are compare-and-swap, so waiters could crowd out the renewal that is due at 10 s. `expected` has the
+    /// seconds in which they do not write. A withdrawal is the write by which a waiter leaves.
     @Test(arguments: [(0, false, 10..<18), (0, true, 14..<18), (3, false, 8..<22), (5, true, 8..<25)])
     mutating func `Waiters pause for an overdue renewal, and longer if writes are slow`(
         latency: Int,
@@ -142,6 +156,7 @@ import Testing
         #expect(try states == ["1 held"])
     }
 
+    /// A client that has seen the Lease within the margin goes by its own clock, whatever the skew.
     @Test mutating func `The server's clock expires a holder only for a new client, and after the margin`() throws {
         let before = try view()
         try ask(1)
@@ -197,6 +212,7 @@ import Testing
         #expect(try [25, 26].map { try view(at: $0).status(at: instant($0)).holders.count } == [1, 0])
     }
 
+    /// `most` claims fit with labels of `length` bytes. All waiters together write at most once a second.
     @Test(arguments: [(0, 256), (1_024, 42)])
     func `A full Lease refuses arrivals, and its waiters write once a second`(length: Int, most: Int) throws {
         var annotation = Annotation(name: name)

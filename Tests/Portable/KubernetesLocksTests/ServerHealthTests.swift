@@ -4,6 +4,9 @@ import Testing
 
 @testable import KubernetesLocks
 
+/// `ServerHealth` classifies a failure by the client's earlier experience with its Kubernetes API server. It also
+/// records when an outage or stall has ended (`lastRecovery`), since waiters then need time for a heartbeat before they
+/// are removed from a queue.
 @Suite struct ServerHealthTests {
     private var health = ServerHealth()
 
@@ -13,6 +16,8 @@ import Testing
         health.connectionFailed(cause, wasOpen: false, store: "s", at: time(second)).kind
     }
 
+    /// Within 10 s of an outage, a denial probably comes from a server that is starting, and counts as part of the
+    /// outage. Later it is treated like a 401.
     @Test mutating func `The denial of a proxy is final only until its login has worked`() {
         #expect(fail(.proxyLogin, at: 0) == .final)
         health.connected()
@@ -29,6 +34,7 @@ import Testing
         #expect(health.lastRecovery == time(5))
     }
 
+    /// A read of a second or more is slow. A link that is always slow is no stall.
     @Test mutating func `A slow read counts as a server stall only after a quick one`() {
         health.answered(.get, sent: time(0), at: time(2))
         health.answered(.get, sent: time(3), at: time(3))

@@ -4,7 +4,10 @@ import Testing
 
 @testable import KubernetesLocks
 
-/// The steps that ``WriterMachine`` chooses for the changes of one Lease, without a server.
+/// The steps that ``WriterMachine`` chooses to write one client's changes to a Kubernetes Lease by compare-and-swap,
+/// without a server. Exclusion needs two rules beyond the version check. An answer without a write needs a read that
+/// began after the call. And an update without a reply may still arrive, so nothing is answered from the version that
+/// it names.
 @Suite struct WriterMachineTests {
     private let owner = OwnerID(high: 1, low: 1)
     private var machine = WriterMachine(client: 1, store: "s", random: .system)
@@ -24,6 +27,7 @@ import Testing
         return LeaseView(name, try LeaseObject(json), after: nil, server: server, margin: nil, at: now)
     }
 
+    /// Queues a change with a timeout of 5 s. `writes` says whether it alters the Lease.
     private mutating func add(_ purpose: ChangePurpose, writes: Bool) {
         let change = LeaseChange<Void> { annotation, _, _ in
             if writes { annotation.unknown.append("changed") }
@@ -41,6 +45,7 @@ import Testing
         word(for: machine.received(try view(version: version), moment))
     }
 
+    /// A step as text: "read", "begin" (start the next attempt), or "update" with the version that it replaces.
     private func word(for step: WriterMachine.Step) -> String {
         guard case .update(let body) = step else { return "\(step)" }
         return "update \(body["metadata"]["resourceVersion"].string ?? "")"
@@ -51,6 +56,7 @@ import Testing
         machine.clockReached(now)
     }
 
+    /// The outcomes of the changes that have ended since the last call. "unknown" is a failure that may be written.
     private mutating func ended() -> [String] {
         machine.takeEnded().map { _, end in
             guard case .failure = end.sent else { return "done" }

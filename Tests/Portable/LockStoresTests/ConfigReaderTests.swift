@@ -8,6 +8,8 @@ import TestSupport
 
     @testable import DistributedLocks
 
+    /// Creates a `LockService` from a `ConfigReader` of swift-configuration. Environment variables have the names that
+    /// the `dlock` command uses, bad settings fail at creation, and the store's URL and password are read as secrets.
     @Suite struct ConfigReaderTests {
         private func environment(_ variables: [String: String]) -> ConfigReader {
             ConfigReader(provider: EnvironmentVariablesProvider(environmentVariables: variables)).scoped(to: "dlock")

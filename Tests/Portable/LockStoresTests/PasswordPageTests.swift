@@ -4,7 +4,8 @@ import RedisLocks
 import TestSupport
 import Testing
 
-/// The Swift code of docs/operating/tls.md. `PasswordClosureTests` runs such closures against servers.
+/// Compiles and runs the Swift example of docs/operating/tls.md, a closure that supplies the password, and checks that
+/// the page has the same lines. `PasswordClosureTests` runs such closures against servers.
 @Suite struct PasswordPageTests {
     @Test func `A store asks its closure for no password before it is used`() async throws {
         let calls = Shared(0)

@@ -5,6 +5,9 @@ import Testing
 
 @testable import LockStores
 
+/// The store file names the default lock store for all users of a machine. Only a file that does not exist means "no
+/// default". One that is unreachable, ambiguous or writable by others is an error, since processes that use different
+/// stores do not exclude each other.
 @Suite struct StoreFileTests {
     private let folder: TemporaryFolder
 

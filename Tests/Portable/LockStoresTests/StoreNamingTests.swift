@@ -5,6 +5,8 @@ import Testing
 
 @testable import DLockCommands
 
+/// Where a command line program gets its lock store from: its option, `DLOCK_STORE`, or the store file, which names the
+/// default store of a machine. An error must name that source, and show no password.
 @Suite struct StoreNamingTests {
     private struct Line: StoreNaming {
         var store: String?

@@ -3,7 +3,9 @@ import Testing
 
 @testable import LockStores
 
-/// scripts/first-command tries a real build without these stores.
+/// Package traits can leave the server stores out of a build. Such a build still knows their URLs, from the copies in
+/// `StoreTrait.all`, so that it can name the missing trait instead of taking a URL for a folder. `registry` imitates
+/// that build; scripts/first-command tries a real one.
 @Suite struct StoreTraitTests {
     private let registry = StoreRegistry([.file, .memory], disabledStores: StoreTrait.all)
 

@@ -3,6 +3,9 @@ import Testing
 
 @testable import PostgresLocks
 
+/// Two timing rules for calls that queue in the PostgreSQL client. A call does not time out while the server answers
+/// the calls ahead of it, up to a limit. And a batch for a distant server waits for the calls that are expected to join
+/// it, for an eighth of a round trip and at most 20 ms. All times are in milliseconds.
 @Suite struct CallTimingTests {
     private func at(_ milliseconds: Int) -> LeaseClock.Instant { .init(offset: .milliseconds(milliseconds)) }
 

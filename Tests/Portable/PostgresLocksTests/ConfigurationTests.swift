@@ -7,6 +7,9 @@ import Testing
 
 @testable import PostgresLocks
 
+/// How the PostgreSQL store reads URLs, connection strings, `PG…` variables and pgpass. They mean what they mean to
+/// libpq, a setting that cannot be obeyed safely is refused, and no error or public URL shows the password ("hunter2").
+/// `OWN` stands for the store's own password variable.
 @Suite struct ConfigurationTests {
     private func read(_ url: String, _ variables: [String: String] = [:]) throws -> PostgresConfiguration {
         try PostgresConfiguration(url: url, fallbackPasswordVariable: "OWN") {
@@ -106,6 +109,7 @@ import Testing
         #expect(await !expectError("invalid") { try read(text) }.contains("hunter2"))
     }
 
+    /// `dlock run` shares its environment with the command that it runs under the lock, which may use PostgreSQL too.
     @Test func `PG variables that are meant for the locked command are ignored`() throws {
         let url = "postgres://u@db:1/x?sslmode=verify-full"
         let readOnly = "-c  default_transaction_read_only=on"

@@ -7,8 +7,13 @@ import Testing
 
 @testable import PostgresLocks
 
+/// The PostgreSQL client's login, without a server. A server must not be able to skip its SCRAM proof or to get a
+/// clear-text password over an unprotected network. Login errors are classified as denied, temporary (`passing`) or
+/// full.
 @Suite struct LoginTests {
     private func login(isLocal: Bool = false) -> Login { Login(.usual, isLocal: isLocal, nonce: "abc") { "secret" } }
+    /// An authentication message: 0 is OK, 3 asks for a clear-text password, and 10, 11 and 12 are the start, the
+    /// challenge and the final message of SASL.
     private func step(_ kind: Int32, _ text: String = "") -> BackendMessage {
         .authentication(kind: kind, Array(text.utf8))
     }
@@ -66,6 +71,7 @@ import Testing
         #expect(try local.received(step(3)) == .send(ByteBuffer(string: "p\0\0\0\u{B}secret\0")))
     }
 
+    /// Bytes that come with the answer are not protected by TLS, so anyone on the path could have written them.
     @Test(arguments: [("S", true), ("SR\0\0\0\u{8}\0\0\0\0", false), ("N", false), ("Eforged", false)])
     func `TLS begins only if the server answers the TLS request with the single byte S`(
         _ answer: String,

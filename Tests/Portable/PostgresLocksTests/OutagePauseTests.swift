@@ -3,6 +3,8 @@ import Testing
 
 @testable import PostgresLocks
 
+/// Waiters cannot send heartbeats during an outage, so afterwards a queue pauses to let them return. The SQL has the
+/// length of that pause as literals, in microseconds, which must agree with `OutagePause.length`.
 @Suite struct OutagePauseTests {
     /// Each argument is the SQL before one literal: how long a client counts as back, the end of a new pause, and the
     /// check whether a pause still lasts.

@@ -3,6 +3,10 @@ import Testing
 
 @testable import PostgresLocks
 
+/// A waiter on PostgreSQL estimates from its queue position how soon its turn can come. That decides how often it polls
+/// behind a connection pooler, and when it parks: closes its connection while the server is short of them, and keeps
+/// its place. Waiters far back should save connections, without delaying the hand-over at the front. `ahead` is the
+/// number of earlier waiters.
 @Suite struct QueuePositionTests {
     private func time(_ seconds: Int) -> LeaseClock.Instant { .init(offset: .seconds(seconds)) }
 
@@ -27,6 +31,7 @@ import Testing
         #expect(waiter.pollInterval(at: time(65)) == .milliseconds(2_500))
     }
 
+    /// With `used` of 100 connections in use, `first` is the first position that parks; `nil` if none does.
     @Test(arguments: [(50, nil), (51, 30), (80, 2), (90, 2), (91, 0)] as [(Int, Int?)])
     func `The fuller the server, the nearer to the front of the queue waiters park`(used: Int, first: Int?) throws {
         #expect(try (0...256).first { try position(ahead: $0).shouldPark(used: used, of: 100, at: time(0)) } == first)
@@ -50,6 +55,8 @@ import Testing
         #expect(try position(ahead: 2).parkingTime(at: time(600)) == .seconds(5))
     }
 
+    /// A store that will soon need its connection again is busy, and does not park. Two reads within 2 s make it busy
+    /// for 2 s, and a release for 10 s.
     @Test func `Repeated reads or a release keep a store from parking, and a single read does not`() {
         var use = RecentUse()
         let busy = [
@@ -70,6 +77,7 @@ import Testing
         #expect(waiter.parkingTime(at: time(68)) == .seconds(4))
     }
 
+    /// The size of the pooler's pool is unknown, so a queue that stands still is the only sign that it is full.
     @Test func `Behind a session pooler the first two waiters park only after a long standstill`() throws {
         let parks = try [(1, 9), (1, 10), (2, 2), (2, 3)].map { ahead, seconds in
             try position(ahead: ahead).shouldParkBehindPooler(hasParked: false, at: time(seconds))

@@ -7,6 +7,9 @@ import Testing
 
 @testable import PostgresLocks
 
+/// How the PostgreSQL client decodes replies and batches calls. Malformed or oversized input must be refused, both in
+/// wire messages (a type byte, a length of four bytes, a body) and in the text that the store's SQL returns. A batch
+/// has at most 64 calls, and a busy lock must not hold up renewals or other locks.
 @Suite struct ReplyTests {
     @Test(arguments: [
         "D\u{5}\0\0\0", "E\0\u{20}\0\0", "Z\0\0\0\u{3}", "?\0\0\0\u{4}", "D\0\0\0\u{A}\0\u{1}\0\0\0\u{1}", "HTTP/1.1",

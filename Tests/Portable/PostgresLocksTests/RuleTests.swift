@@ -7,6 +7,8 @@ import Testing
 
 @testable import PostgresLocks
 
+/// The verdicts of `dlock doctor`, which diagnoses a store, on facts about a PostgreSQL connection, schema and server.
+/// The facts are given here, so no server is needed.
 @Suite struct RuleTests {
     @Test func `The doctor warns of a remote server that is not verified, or uses MD5`() {
         for mode in PostgresConfiguration.SSLMode.allCases {

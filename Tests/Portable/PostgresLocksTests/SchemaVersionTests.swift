@@ -3,6 +3,7 @@ import Testing
 
 @testable import PostgresLocks
 
+/// Pins the SQL that the PostgreSQL store installs by its digests, so that no change of it goes without a new version.
 @Suite struct SchemaVersionTests {
     private func digest(_ sql: String) -> String {
         String(hex: SHA256.hash(data: Array(sql.replacing(/--.*/, with: "").filter { !$0.isWhitespace }.utf8)))

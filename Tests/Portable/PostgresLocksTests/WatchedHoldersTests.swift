@@ -3,7 +3,11 @@ import Testing
 
 @testable import PostgresLocks
 
+/// The waiters of a pool (a set of named resources) only watch its holders. The PostgreSQL client remembers what it
+/// saw, a sighting, so that the server can detect a holder that a failover has made it forget. A sighting is kept until
+/// such a holder must have stopped. `tables` identifies the server's tables at the time of the sighting.
 @Suite struct WatchedHoldersTests {
+    /// The label under which a holder of resource 0 appears on the pool's own name.
     private static let entry = "dlock-pool +1 0"
 
     private func time(_ seconds: Int) -> LeaseClock.Instant { .init(offset: .seconds(seconds)) }
@@ -16,6 +20,7 @@ import Testing
         return LockStatus(try LockName(name), [claim])
     }
 
+    /// `a:pool:0` is the lock of a resource. `a:pool:,yield` only lists resources whose holders offer to give them up.
     @Test(arguments: [
         ("a", entry, true), ("a:pool:0", "job", true), ("a", "job", false), ("a:pool:,yield", entry, false),
     ])

@@ -5,6 +5,7 @@ import Testing
 @testable import DLockCommands
 @testable import TestSupport
 
+/// The command line of `dlock hold`, which holds a lock for as long as a script keeps the descriptor `--fd` open.
 @Suite struct HoldArgumentsTests {
     @Test(arguments: [
         "x", "--fd 9", "--fd -1 x", "--fd nine x", "--fd 9 x true", "--fd 9 -sx x", "--fd 9 --record x",
@@ -15,6 +16,8 @@ import Testing
         #expect(throws: ValidationError.self) { try HoldArguments.read(words) }
     }
 
+    /// `count` is the number of warnings. With `-n -E 0` a busy lock exits with 0, so the script would continue without
+    /// it. With a choice of resources and no `--print-env`, the script cannot know which resource it has.
     @Test(arguments: [
         ("-n -E 0", 1), ("-E 0", 0), ("-n -E 3", 0), ("--one-of a,b", 1), ("--one-of a,b --print-env", 0),
         ("--one-of a", 0), ("--one-of a,b --count 2", 0),
@@ -24,6 +27,8 @@ import Testing
         #expect(try HoldArguments.read(words).optionWarnings.count == count)
     }
 
+    /// The keeper is the background process that holds the lock. A store reads its files again when it reconnects, so a
+    /// relative path to one of them ties the keeper to its working directory.
     @Test(
         arguments: [
             ("./locks", nil, false), ("redis://db?password-file=/etc/secret&prefix=app", nil, false),
@@ -44,6 +49,7 @@ import Testing
         #expect(needsFolder == stays)
     }
 
+    /// `hold` has a parser of its own, apart from the type that supplies its help, so the two could differ.
     @Test func `The help of hold shows exactly the options that hold accepts`() throws {
         let root = try CommandDescription(DLock._dumpHelp())
         let shown = try #require(root.subcommands?.first { $0.commandName == "hold" }?.arguments)

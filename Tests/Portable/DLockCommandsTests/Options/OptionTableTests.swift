@@ -4,7 +4,8 @@ import Testing
 
 @testable import DLockCommands
 
-/// Keeps the commands that lock on one option table: a second declaration fails here as soon as it differs.
+/// Options that several `dlock` subcommands share are declared once, in the table `RunOption.ofRun`. The test compares
+/// each command's help with that table, so a second declaration fails here as soon as it differs.
 @Suite struct OptionTableTests {
     /// The parts of `--experimental-dump-help` that describe options.
     private struct Dump: Decodable {

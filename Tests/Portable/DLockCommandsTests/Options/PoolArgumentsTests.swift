@@ -2,6 +2,8 @@ import Testing
 
 @testable import DLockCommands
 
+/// `--one-of` takes a comma-separated list of a pool's resources, and expands no ranges. `looksLikeList` detects one
+/// resource name that was probably meant as several, and must leave ordinary names alone.
 @Suite struct PoolArgumentsTests {
     @Test(arguments: ["0-3", "gpu[0-3]", "rack-a[01-16]", "gpu0-gpu3", "0\u{2013}3", "0\u{FF0C}1", "# GPUs", "0..3"])
     func `A resource that is written as a range or another kind of list is detected`(_ resource: String) {

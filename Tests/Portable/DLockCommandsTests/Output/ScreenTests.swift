@@ -5,7 +5,8 @@ import Testing
 
 @testable import DLockCommands
 
-/// What `dlock` shows while something lasts, on a terminal of a certain size and without one.
+/// What `dlock` shows while it waits for a lock or watches locks: text must fit the terminal, and keep its numbers when
+/// it is cut. The last test covers the backoff between restarts of a failing command.
 @Suite(.timeLimit(.minutes(10))) struct ScreenTests {
     private let now = UnixTime(microseconds: 1_000_000_000)
     private let plain = Style(forTerminal: false)

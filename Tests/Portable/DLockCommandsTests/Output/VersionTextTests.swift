@@ -2,6 +2,7 @@ import Testing
 
 @testable import DLockCommands
 
+/// The output of `dlock --version`. The commit is a number, printed in hexadecimal; 0 means that it is unknown.
 @Suite struct VersionTextTests {
     @Test func `The version stands alone in the first line, and a commit has all of its seven digits`() {
         #expect(VersionText.text(commit: 0) == "0.6.0")

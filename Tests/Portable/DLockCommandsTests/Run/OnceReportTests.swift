@@ -3,7 +3,8 @@ import Testing
 
 @testable import DLockCommands
 
-/// What `dlock run` says of a slot that has its run, and the exit code.
+/// The message and exit code of `dlock run` when it skips a job that has already run in its slot (the period or name
+/// for which the job runs once).
 @Suite struct OnceReportTests {
     private static let began = UnixTime(microseconds: 1_795_737_901_250_000)
 
@@ -13,6 +14,9 @@ import Testing
         return run
     }
 
+    /// Each row is the earlier run, the message, and the exit code with `--wait-for-end`. 9 stands for
+    /// `--already-done-exit-code`. 80 is the code of a lost lock, used for a run without a known end. A stored code
+    /// above 255 becomes 1.
     @Test(
         arguments: [
             (run(), "\"db\" has already run for v42, by web-3 (pid 8123) at \(began.localText)", 9),

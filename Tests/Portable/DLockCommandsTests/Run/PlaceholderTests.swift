@@ -2,6 +2,8 @@ import Testing
 
 @testable import DLockCommands
 
+/// Detects a variable or template that nothing has expanded in a slot: the name, such as a date or a version, for which
+/// a job runs once. Such a slot never changes, so the job would not run again.
 @Suite struct PlaceholderTests {
     @Test(arguments: [
         "$(date +%F)", "$(date", "$VERSION", "v${VERSION}", "$(VERSION)", "`date`", "{{ .Values.tag }}", "%F",

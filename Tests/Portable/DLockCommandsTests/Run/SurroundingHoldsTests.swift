@@ -3,7 +3,8 @@ import Testing
 @testable import DLockCommands
 @testable import DistributedLocks
 
-/// What a `dlock` in a command knows of the locks around it.
+/// Each `dlock run` lists the locks around its command in the variable `DLOCK_HELD`, outermost first, so that a nested
+/// `dlock` knows them. The list must survive any lock name, skip malformed entries, and stay below 16 KiB.
 @Suite struct SurroundingHoldsTests {
     private static func hold(_ name: [UInt8], _ number: UInt64, _ store: String) throws -> SurroundingHolds.Hold {
         let lock = OuterHold(name: try LockName(bytes: name), owner: OwnerID(high: number, low: number))

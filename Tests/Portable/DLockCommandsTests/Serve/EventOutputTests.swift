@@ -5,6 +5,8 @@ import Testing
 
 @testable import DLockCommands
 
+/// `dlock serve` reports events about locks to its client process through a pipe. A client that does not read must not
+/// block it: events wait in a backlog, in which a newer renewal of a request replaces the older one.
 struct EventOutputTests {
     private func renewal(_ id: Int64, _ seconds: Int) -> ServeEvent {
         .renewed(id: id, ServeEvent.Deadline(seconds: Double(seconds), reason: .expired))

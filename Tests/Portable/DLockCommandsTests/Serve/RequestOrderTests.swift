@@ -4,6 +4,13 @@ import Testing
 
 @testable import DLockCommands
 
+/// `dlock serve` takes numbered lock requests from one process, its owner. Requests for one name must reach the store
+/// in the order in which the owner sent them, so each waits for its turn: the store's answer to the one before it. A
+/// try is a request with a timeout of zero.
+///
+/// `ServeScene` runs a session on an in-memory store with a manual clock. `story(of:)` lists the events of a request in
+/// words, and `reaches` waits until they are exactly the given ones. A stalled call stays on its way until
+/// `store.resume()`.
 struct RequestOrderTests {
     private static let attempt = #""names":["a"],"timeout_seconds":0"#
 
@@ -57,6 +64,7 @@ struct RequestOrderTests {
         await scene.session.close()
     }
 
+    /// If the try overtook the release, it would find the lock busy.
     @Test func `A try waits for the owner's release of the name`() async throws {
         let scene = ServeScene()
         scene.acquire(1)
@@ -111,6 +119,8 @@ struct RequestOrderTests {
         await scene.session.close()
     }
 
+    /// A burst of tries for a busy lock would otherwise cost a round trip each. Request 6, without a try mode, is one
+    /// that waits. Each answer returns the ids that may be sent next.
     @Test func `Only after a refusal are tries of one mode sent together`() throws {
         let name = try LockName(bytes: Array("a".utf8))
         let now = LeaseClock.Instant(offset: .zero)

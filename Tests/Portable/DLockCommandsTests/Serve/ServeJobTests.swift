@@ -4,7 +4,12 @@ import Testing
 
 @testable import DLockCommands
 
-/// The requests `once`, `lead`, `status` and `connect`.
+/// The requests `once`, `lead`, `status` and `connect` of `dlock serve`, which holds locks for a client process. `once`
+/// grants a job's lock once in each slot (a period or a name), and records the run in the store as a mark. `lead`
+/// campaigns: it waits for leadership, also through failures of the store.
+///
+/// `ServeScene` runs a session on an in-memory store with a manual clock. `story(of:)` lists the events of a request in
+/// words, and `reaches` waits until they are exactly the given ones. `scene.rival` is another client of the same store.
 struct ServeJobTests {
     private static let atLeastOnce = #""slot":"v1","guarantee":"at_least_once""#
 
@@ -26,6 +31,8 @@ struct ServeJobTests {
         await scene.session.close()
     }
 
+    /// Each row is the outcome that the client reports, what a later at-most-once request sees of that run (`nil` if
+    /// the job runs again), and whether an at-least-once job runs again.
     @Test(
         arguments: [
             (.succeeded, #""exit_code":0"#, false), (.failed, #""exit_code":1"#, true),
@@ -122,6 +129,7 @@ struct ServeJobTests {
         await scene.session.close()
     }
 
+    /// A denial is taken as temporary once the store has accepted this client, by whichever kind of request.
     @Test(arguments: [
         #""op":"connect""#, #""op":"status","names":["other"]"#,
         #""op":"acquire","names":["busy"],"timeout_seconds":0,"clock":0"#,

@@ -3,6 +3,8 @@ import Testing
 
 @testable import DLockCommands
 
+/// Parses the requests of `dlock serve`: one JSON object on each line of its input. Unknown, repeated or invalid fields
+/// are refused. The refusal carries the request's id only if the line would have opened a request.
 struct ServeRequestTests {
     private func read(_ text: String) -> ServeRequest? { ServeRequest(.complete(Array(text.utf8))) }
 

@@ -6,7 +6,9 @@ import Testing
 
 @testable import DLockCommands
 
-/// A session of `dlock serve` under a manual clock, and another client of its store.
+/// The fixture for tests of `dlock serve`: a session on an in-memory store, under a manual clock. The test plays the
+/// owner, the process for which the session holds locks. It sends numbered requests as JSON lines, and checks the
+/// events that come back.
 final class ServeScene: Sendable {
     private final class Log: Sendable {
         let events = Mutex<[ServeEvent]>([])
@@ -16,11 +18,14 @@ final class ServeScene: Sendable {
     static let expiring = StoreCapabilities.Lifetime.expiring(.seconds(1) ... .seconds(60))
 
     let clock = ManualClock()
+    /// The session's connection to the store, into which tests inject faults.
     let store: FaultyStore
     let session: ServeSession
+    /// Another client of the same store, without faults.
     let rival: LockService
     private let log = Log()
 
+    /// `limit` is the most open requests, and `tokenOffset` is added to the store's fencing tokens.
     init(lifetime: StoreCapabilities.Lifetime = ServeScene.expiring, limit: Int = 100, tokenOffset: UInt64 = 0) {
         let memory = MemoryStore(clock: clock.leaseClock, lifetime: lifetime)
         store = FaultyStore(memory)
@@ -40,6 +45,7 @@ final class ServeScene: Sendable {
 
     var events: [ServeEvent] { log.events.withLock { $0 } }
     var warnings: [String] { log.warnings.withLock { $0 } }
+    /// The owner's clock in seconds. It is ahead of the session's, so a deadline on the wrong clock shows.
     var ownerTime: Double { 1_000 + clock.now.offset.seconds }
 
     func send(_ line: String) {
@@ -67,6 +73,7 @@ final class ServeScene: Sendable {
 
     func lastLine(of id: Int64) -> String { events.last { $0.id == id }?.line ?? "" }
 
+    /// Whether the owner may still rely on the lock of this request.
     func isWithinDeadline(_ id: Int64) -> Bool { (deadline(of: id)?.seconds ?? 0) > ownerTime }
 
     /// Expects one `ended` for each id, and no event of that id after it.
@@ -80,7 +87,7 @@ final class ServeScene: Sendable {
         #expect(ended.sorted() == Array(ids))
     }
 
-    /// The events of an id in words, without renewals.
+    /// The events of an id in words, without renewals. The id `nil` selects errors that belong to no request.
     func story(of id: Int64?) -> [String] {
         events.filter { $0.id == id }.compactMap { event in
             switch event {
@@ -95,6 +102,7 @@ final class ServeScene: Sendable {
         }
     }
 
+    /// Waits, without moving the clock, until the story of an id is exactly `words`. Returns whether it got there.
     func reaches(_ words: String..., for id: Int64?) async -> Bool {
         await clock.settle { self.story(of: id) == words }
     }

@@ -4,6 +4,12 @@ import Testing
 
 @testable import DLockCommands
 
+/// `dlock serve` holds locks for a client process, its owner, and tells it until when it may rely on each. That
+/// deadline must come a safety margin before the store can free the lock, and each request must end exactly once.
+///
+/// `ServeScene` runs a session on an in-memory store with a manual clock. `story(of:)` lists the events of a request in
+/// words, and `reaches` waits until they are exactly the given ones. `scene.rival` is another client of the same store.
+/// Leases last 30 s by default.
 struct ServeSessionTests {
     @Test func `Two ids exclude each other, and a release withdraws a waiter`() async throws {
         let scene = ServeScene()
@@ -25,6 +31,7 @@ struct ServeSessionTests {
         #expect(scene.story(of: 3) == ["held", "ended"])
     }
 
+    /// `guardTokens` are the fencing tokens as the store has them, without the configured offset.
     @Test func `Tokens are in the order of the request, with and without the offset`() async throws {
         let scene = ServeScene(tokenOffset: 500)
         try await scene.rival.lock("b").acquire().release()
@@ -79,6 +86,7 @@ struct ServeSessionTests {
         let scene = ServeScene(lifetime: lifetime)
         scene.acquire(1, #""names":["a"],"hold_at_most_seconds":60"#)
         await scene.clock.advance(by: .seconds(54))
+        // The owner's clock starts at 1,000, so this is the limit of 60 s less the margin of 5 s.
         #expect(scene.deadline(of: 1) == ServeEvent.Deadline(seconds: 1_055, reason: .heldTooLong))
         await scene.clock.advance(by: .seconds(5))
         #expect(scene.story(of: 1) == ["held", "lost held_too_long"])
@@ -145,6 +153,7 @@ struct ServeSessionTests {
         await scene.session.close()
     }
 
+    /// A lease "counts" while the last deadline that the owner was told has not passed.
     @Test(arguments: 0..<UInt64(12))
     func `Under random requests and faults, a lease that counts is held, and each id ends once`(seed: UInt64)
         async throws

@@ -3,7 +3,9 @@ import Testing
 
 @testable import DistributedLocksTesting
 
-/// A check for which the machine was too slow begins again.
+/// The conformance suite checks a lock store against the rules of all stores. A check for which the machine was too
+/// slow (`TooSlow`) begins again from a clean state, in at most five attempts, each with a lease twice as long. A
+/// failure that comes in time is never retried. A check's `scene` supplies its clients and lock names.
 @Suite struct RepetitionTests {
     @Test func `A check that has closed a client gets a new one for the next attempt`() async throws {
         let attempts = Recorder<Void>()
@@ -35,7 +37,7 @@ import Testing
     func `A wait whose answer came too late is tried five times`(lateAnswers: Int) async throws {
         let check = try #require(StoreConformance.checks.first { $0.name == "services.timeout" })
         let store = FaultyStore(MemoryStore())
-        // Each try has a holder, and then a waiter.
+        // Each attempt acquires twice: the holder gets no fault (`nil`), and the waiter loses its reply.
         for _ in 0..<lateAnswers { try store.inject(nil, .lostReply, into: .acquire) }
         let outcome = try? await check.run(on: StoreFixture { store })
         #expect(outcome == (lateAnswers < 5 ? .passed : nil))
@@ -55,6 +57,7 @@ import Testing
         let leases = Recorder<Duration>()
         let check = ConformanceCheck("toy.slow", "nothing") { scene in
             leases.add(scene.shortTTL)
+            // The deadline has already passed, so the failure counts as a slow machine.
             try await scene.before(scene.clock.now) { throw scene.failure("one holder", seen: "two holders") }
         }
         let failure = await #expect(throws: ConformanceFailure.self) {

@@ -2,7 +2,12 @@ import DistributedLocks
 import DistributedLocksTesting
 import Testing
 
-/// A store inside a `FaultyStore` takes the same paths as a bare one, and faults apply on those paths.
+/// A facet is an optional internal protocol of a store, for which the library takes a special path: a release without a
+/// task, a read without a write, renewals by server, or a wait for the connection. `FaultyStore`, which injects faults,
+/// must keep the facets of the store that it wraps, or fault tests would miss those paths.
+///
+/// `FacetStore` has every facet, and records its calls. With `declines` it refuses the prompt release, so that the
+/// ordinary one follows. `inject` takes one fault for each of the next calls; `nil` is none.
 @Suite struct FacetTests {
     private let clock = ManualClock()
 
@@ -58,6 +63,7 @@ import Testing
         await #expect(throws: refusal) { try await lock.lastRun() }
     }
 
+    /// `FacetStore` puts each name on a server of its own, so two leases need two calls with one renewal each.
     @Test func `Leases are renewed server by server`() async throws {
         let bare = FacetStore(clock: clock.leaseClock)
         let leases = try await LockService(FaultyStore(bare)).lock(all: ["a", "b"]).acquire()

@@ -1,7 +1,8 @@
 import DistributedLocksTesting
 import Testing
 
-/// The text that describes a simulated run, so that a failed run can be repeated.
+/// A simulated run is a seed, limits, and the kinds of fault ("troubles") that it may inject. Its text must parse back
+/// to the same run, so that a failed run can be repeated.
 @Suite struct SimulatedRunTests {
     @Test(
         arguments: [

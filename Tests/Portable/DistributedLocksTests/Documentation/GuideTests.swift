@@ -4,7 +4,9 @@ import ServiceLifecycle
 import ServiceLifecycleTestKit
 import Testing
 
-/// The Swift code of the guides is here once more, line by line; a test compares the two.
+/// Compiles and runs the Swift examples of docs/guides. The last test checks that each line of an example is in this
+/// file, in the same order, so a guide and its test have to change together. The private declarations are stubs for the
+/// application code that the examples call.
 @Suite struct GuideTests {
     private struct NoLease: Error {}
 

@@ -5,6 +5,9 @@ import Testing
 
 @testable import DistributedLocks
 
+/// Leader election during a graceful shutdown of ServiceLifecycle. A standby (a candidate that waits for leadership)
+/// and an observer end at once. A leader is not cancelled, and keeps its lock until its work returns. `clock.settle`
+/// waits for a condition without moving the clock.
 @Suite struct ElectionShutdownTests {
     private struct Candidate: Service {
         let election: Election

@@ -3,14 +3,18 @@ import Testing
 
 @testable import DistributedLocks
 
-/// `resign()` from another task than the body's.
+/// A leader gives up with `resign()`. Called from another task than that of the leader's body, it cancels the body, but
+/// the lock must stay held until the body returns, or two leaders would work at once. The campaign (the call of `lead`)
+/// then competes for another term.
+///
+/// `scene` has a service on a manual clock, and a scripted store that grants everything and records its calls.
 @Suite(.timeLimit(.minutes(10))) struct ResignationTests {
     private let scene = ServiceScene()
     private let terms = Recorder<Leadership>()
     private let cancellations = Recorder<Bool>()
     private let cleanup = Gate()
 
-    /// Notes its cancellation, but returns only when the gate opens.
+    /// Records its cancellation, but returns only when the test opens `cleanup`.
     private func slowWork() async throws {
         await withTaskCancellationHandler {
             await cleanup.pass()

@@ -2,7 +2,10 @@ import DistributedLocks
 import DistributedLocksTesting
 import Testing
 
-/// Groups of locks behind bad lines, also in two stores.
+/// A group of locks is held entirely or not at all, also when it spans two stores and a connection fails. No claim (a
+/// request's entry in a store) may stay behind without a lease through which the caller can release it.
+///
+/// Only the connection to `far` gets faults. `base` is the store behind a connection, read without faults.
 @Suite struct GroupFaultTests {
     private let clock = ManualClock()
     private let near: FaultyStore
@@ -27,7 +30,7 @@ import Testing
 
     private func isIdle(_ store: FaultyStore) async throws -> Bool { try await store.base.list().isEmpty }
 
-    /// Lets time pass until a task has ended.
+    /// Advances the clock until a task has ended, and returns its result.
     private func end<Value: Sendable>(of task: Task<Value, any Error>) async -> Result<Value, any Error> {
         let hasEnded = Recorder<Bool>()
         Task {
@@ -38,6 +41,8 @@ import Testing
         return await task.result
     }
 
+    /// `place` picks which of the two acquires in `far` loses its reply. `inject` takes one fault for each of the next
+    /// calls; `nil` is none.
     @Test(arguments: [0, 1])
     func `A lost reply while a group is acquired leaves no claim without a lease`(_ place: Int) async throws {
         try far.inject(place == 0 ? .lostReply : nil, place == 1 ? .lostReply : nil, into: .acquire)

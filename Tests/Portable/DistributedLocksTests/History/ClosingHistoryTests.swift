@@ -3,11 +3,15 @@ import Testing
 
 @testable import DistributedLocks
 
-/// The records of work that ends after its service has begun to close.
+/// A lock's history lists its recent holds, which `record` writes to the store. Work that ends after its service has
+/// begun to close must still get its true outcome there. `locks` is the service that closes, and `other` is a second
+/// client of the same store.
 @Suite struct ClosingHistoryTests {
     private let scene = OnceScene()
     private let clients: [OnceScene.Client]
+    /// Opened to let the work return.
     private let step = Latch<Void>()
+    /// Opened to release the lock "open", which keeps the store open.
     private let end = Latch<Void>()
 
     init() { clients = scene.clients(2) }
@@ -15,7 +19,7 @@ import Testing
     private var locks: LockService { clients[0].service }
     private var other: LockService { clients[1].service }
 
-    /// Ignores its cancellation.
+    /// Waits for `step`, and ignores cancellation.
     private func work() async { _ = await step.value(for: step.enter()) }
 
     private func startWork(_ options: LockOptions = LockOptions()) {
@@ -77,6 +81,7 @@ import Testing
     @Test func `Closing does not end the wait for another writer of the history`() async throws {
         startWork()
         await scene.clock.advance(by: .zero)
+        // Each update of the history takes this lock.
         let writer = try await other.lock("a:dlock-history").acquire()
         step.open(())
         await beginClosing()

@@ -2,7 +2,8 @@ import Testing
 
 @testable import DistributedLocks
 
-/// The stored form of the history of a lock.
+/// A lock's history of recent holds is stored as text, in pages of limited size. Flagging a record as `replaced` must
+/// not make its page longer, even if the holder's label has taken all the room.
 @Suite struct HistoryPageTests {
     @Test func `The mark of a replaced run follows the label, which is cut to make room`() throws {
         var record = HoldRecord(

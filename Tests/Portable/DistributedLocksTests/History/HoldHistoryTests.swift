@@ -3,6 +3,11 @@ import Testing
 
 @testable import DistributedLocks
 
+/// A lock's history keeps its last ten holds, which `record` writes into notes (small texts in the store). Each hold
+/// must appear once, with its true outcome, and a failure to write must never fail the work.
+///
+/// The two clients share an in-memory store on a manual clock. A client's `line` is its connection, which takes
+/// injected faults. `inject` takes one fault for each of the next calls; `nil` is none.
 @Suite struct HoldHistoryTests {
     private struct JobError: Error {}
 
@@ -15,6 +20,7 @@ import Testing
 
     private func history() async throws -> [HoldRecord] { try await clients[1].service.history(of: "nightly") }
 
+    /// Starts a task that holds the lock for `seconds` and records that. Returns once the task holds or waits.
     private func work(_ seconds: Int, _ options: LockOptions = LockOptions()) async -> Task<Void, any Error> {
         let task = Task {
             try await locks.lock("nightly", options: options).withLock { lease in
@@ -25,6 +31,8 @@ import Testing
         return task
     }
 
+    /// The five holders run in turn. The first returns, the second exceeds `holdAtMost`, the third is released by
+    /// force, the fourth is cancelled, and the fifth runs until its connection is cut.
     @Test func `A record has its wait, start, duration and outcome`() async throws {
         let tasks = await [work(3), work(60, LockOptions(holdAtMost: .seconds(4))), work(60), work(60), work(60)]
         await scene.clock.advance(by: .seconds(9))
@@ -127,6 +135,7 @@ import Testing
         for task in tasks { task.cancel() }
     }
 
+    /// Concurrent holders of one client combine their records into shared writes. `write` picks the one that fails.
     @Test(arguments: 1..<9, [Fault.lostReply, .lostRequest])
     func `A shared write that is repeated records each holder once`(_ write: Int, _ fault: Fault) async throws {
         let faults = Array(repeating: Fault.delayedReply(.milliseconds(10)), count: write) + [fault]

@@ -2,7 +2,11 @@ import DistributedLocks
 import DistributedLocksTesting
 import Testing
 
-/// Writers that become readers, and readers that become the writer.
+/// A held lease can be downgraded from writer to reader, or upgraded from the only reader to the writer. The lease must
+/// never count as a writer unless the store certainly has it as one. So a downgrade counts at once and is retried in
+/// the background, and an upgrade of unknown outcome is undone.
+///
+/// `store` injects faults, and `store.base` is the store behind it. A stalled call waits for `resume()`.
 @Suite struct ModeChangeTests {
     private let clock = ManualClock()
     private let store: FaultyStore
@@ -38,7 +42,7 @@ import Testing
         #expect(lease.fencingToken == token)
         let reader = try #require(try await lock.read.tryAcquire())
         #expect(try await lock.write.tryAcquire() == nil)
-        // Once more changes nothing.
+        // A second downgrade sends no request.
         try await lease.downgrade()
         #expect(store.callCount(of: .changeMode) == 1)
         await lease.release()
@@ -116,7 +120,7 @@ import Testing
         #expect(lease.mode == .shared)
         #expect(lease.fencingToken == token)
         try await wait(for: .shared)
-        // The next change waits for that.
+        // The next change waits until the store has confirmed that downgrade.
         #expect(try await lease.tryUpgrade())
         await lease.release()
     }

@@ -5,7 +5,11 @@ import Testing
 
 @testable import DistributedLocks
 
-/// How long operations retry while the store is away, and what they report.
+/// How long releases, renewals and the records of once-only jobs are retried while the store is unreachable, and what
+/// they report. An outage is waited out while the lease (30 s here) lasts; a refusal is not.
+///
+/// A release is `pending` if the store has not confirmed it. A detached lease is one that no process renews. A mark is
+/// the stored record of a job's run, and `line` is a client's connection to the store.
 @Suite struct OutageTests {
     let scene = ServiceScene(detachesLeases: true)
     var store: ScriptedStore { scene.store }
@@ -21,6 +25,7 @@ import Testing
         }
     }
 
+    /// Releases as a process does before it exits. The task returns the results, and the time at which it ended.
     private func releasing(_ lease: Lease) -> Task<([Lease.ReleaseResult], LeaseClock.Instant), Never> {
         Task { [clock] in (await LeaseGroup(leases: [lease]).releaseThroughOutage(), clock.now) }
     }
@@ -101,6 +106,8 @@ import Testing
         await #expect(throws: error) { try await second.value }
     }
 
+    /// After an attempt without a reply, "not found" could mean that the attempt has worked. After a refusal it can
+    /// only mean that the lease had ended.
     @Test func `A release attempt that the server refused does not count as having released the lock`() async throws {
         let (service, lease) = (scene.service, try await scene.lock().acquire().detach())
         failReleases(with: store.unreachable.caused(by: .server(code: "LOADING")), until: 1, then: .notFound)

@@ -5,12 +5,13 @@ import Testing
 
 @testable import DistributedLocks
 
-/// A service that closes keeps the lock of each body until that has returned.
+/// A body is the closure that runs under a lock. Closing a service cancels its bodies, but must keep each lock until
+/// its body has returned, or another holder could start beside it. The store closes after the last body.
 @Suite struct CloseUnderBodyTests {
     private let clock = ManualClock()
     private let store: MemoryStore
     private let locks: LockService
-    /// The end of the step of a body that cannot be cancelled.
+    /// Opened to let a body return that ignores cancellation.
     private let step = Gate()
     private let closed = LockError.closed(store: "memory:")
 
@@ -32,7 +33,7 @@ import Testing
         return task
     }
 
-    /// Closes a service, and lets its timeout pass.
+    /// Closes a service, and checks that `close()` returns after its timeout of 1 s.
     private func close(_ service: LockService) async {
         let returned = Recorder<Duration>()
         let start = clock.now

@@ -2,12 +2,15 @@ import DistributedLocks
 import DistributedLocksTesting
 import Testing
 
+/// Each API that takes a `ContinuousClock` deadline must wait until that deadline, measured on the store's clock, which
+/// is a manual one here. A past deadline makes one attempt.
 @Suite struct ContinuousDeadlineTests {
     private let clock = ManualClock()
     private let locks: LockService
 
     init() { locks = LockService(MemoryStore(clock: clock.leaseClock)) }
 
+    /// Takes and releases the name "a" through the API that `form` selects.
     private func wait(_ form: Int, until deadline: ContinuousClock.Instant) async throws {
         switch form {
         case 0: await (try locks.lock("a").acquire(until: deadline)).release()

@@ -2,9 +2,14 @@ import DistributedLocks
 import DistributedLocksTesting
 import Testing
 
-/// Tasks that hold one lock and wait for another.
+/// Deadlock detection for tasks that hold one lock and wait for another. A task that has waited for a second checks for
+/// a cycle, and reports one through `onDeadlock` and in its timeout error. Ordinary waiting gets no report.
+///
+/// The `.testing` configuration names every holder "web-3 (pid 8123)", and stops the wall clock, so locks show as held
+/// "for 0 s". `clock.settle` waits for a condition without moving the clock.
 @Suite struct DeadlockTests {
     private let clock = ManualClock()
+    /// The reports of `onDeadlock`.
     private let told = Recorder<String>()
     private let store: MemoryStore
     private let service: LockService
@@ -53,11 +58,12 @@ import Testing
                 a deadlock, since web-3 (pid 8123) waits for "a", which this task holds
                 """
         )
-        // Its lock is free then, and the other task goes on.
+        // The timeout has released "a", so the second task gets it.
         try await second.value
         #expect(told.count == 2)
     }
 
+    /// The test does not fix which request is younger, so it checks only that exactly one gives up.
     @Test func `The younger request gives up if its lock yields in a deadlock, and the older one goes on`() async throws
     {
         let options = LockOptions(yieldsInDeadlock: true)
@@ -83,6 +89,8 @@ import Testing
         #expect(try await store.list().isEmpty)
     }
 
+    /// A request's owner ID shows only the lock directly around it. The first task asks for "b" inside "c", which hides
+    /// its "a" from the second task. So only the first task can see the cycle.
     @Test func `A deadlock is found if one of the two tasks asked for the second lock directly inside the first`()
         async throws
     {
@@ -98,7 +106,8 @@ import Testing
         try await second.value
     }
 
-    /// As in the process of a leader, whose tasks all have the leadership around them.
+    /// All tasks of a leader run inside its lock. `holder` and `waiter` share only that lock: if they were taken for
+    /// one task, which holds "a" and waits for "b", they would form a false cycle with `other`.
     @Test func `Tasks inside the body of one lock are distinguished`() async throws {
         try await service.lock("leader").withLock { [service, clock, told] _ in
             let holder = Task {
@@ -107,6 +116,7 @@ import Testing
                 }
             }
             #expect(try await clock.settle { try await service.status(of: "a").holders.count == 1 })
+            // Detached, so that it runs outside "leader".
             let other = Task.detached {
                 try await service.lock("b").withLock { _ in try await service.lock("a").withLock { _ in } }
             }
@@ -133,7 +143,8 @@ import Testing
         try await other.value
     }
 
-    /// As for a `dlock` that a command has left behind.
+    /// `inner` stands for a nested `dlock` command, which is told by `outerHolds` that its parent holds "a". With the
+    /// holder's real owner ID that makes a cycle. Another ID stands for a parent whose hold has ended.
     @Test func `A lock of an enclosing process counts towards a deadlock only while it is held`() async throws {
         for isHeld in [true, false] {
             let holder = try await service.lock("a").acquire()
@@ -143,6 +154,7 @@ import Testing
             let inner = LockService(
                 store,
                 configuration: .testing { [told] configuration in
+                    // The fixed seed would repeat the owner IDs of `service`.
                     configuration.random = .system
                     configuration.outerHolds = [OuterHold(name: holder.name, owner: owner)]
                     configuration.onDeadlock = { name, _ in told.add("\(isHeld) \(name)") }
@@ -151,8 +163,9 @@ import Testing
             let waiter = Task { try await inner.lock("b").acquire() }
             try await untilWaiting("b")
             await clock.advance(by: .seconds(5))
+            // Selects "true b" and "false b". Reports add up over both rounds, so the second round must add none.
             #expect(told.all.filter { $0.hasSuffix("e b") } == ["true b"])
-            // A cancelled wait leaves no watch behind.
+            // A cancelled wait must also end the timer of its deadlock check.
             waiter.cancel()
             await #expect(throws: CancellationError.self) { try await waiter.value }
             await holder.release()

@@ -4,7 +4,8 @@ import Testing
 
 @testable import DistributedLocks
 
-/// `LockOptions.goesNext`.
+/// A request with `LockOptions.goesNext` passes all ordinary waiters of a lock, but not earlier requests of its own
+/// kind. Fencing tokens rise with each grant, so they show the order in which requests were served.
 @Suite struct NextTests {
     private let clock = ManualClock()
     private let locks: LockService
@@ -60,6 +61,7 @@ import Testing
         await lease.release()
     }
 
+    /// The flag is stored as a mark in the holder's label, whose limit is 1,024 bytes: 512 times "é".
     @Test func `goesNext cuts the longest label to fit its mark, and a longer label is refused`() async throws {
         var options = LockOptions(label: String(repeating: "é", count: 512), goesNext: true)
         let label = try await locks.lock("a", options: options).withLock { $0.holder.label }

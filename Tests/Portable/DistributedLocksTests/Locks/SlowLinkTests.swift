@@ -3,7 +3,12 @@ import Testing
 
 @testable import DistributedLocks
 
-/// Pools, sequences and histories on a store that delays each request, or stops answering.
+/// Features that need several requests must take few round trips, and end in time, on a slow or silent store. These are
+/// pools (named resources; a waiter's entry in their queue is its ticket), sequences (numbered runs, whose highest
+/// number is stored in a note) and histories (records of recent holds).
+///
+/// `far` is the client with the bad connection, and `near` has a good one. A client's `line` is its connection, which
+/// takes injected faults. A try is a request that does not wait.
 @Suite struct SlowLinkTests {
     private typealias Outcome = Latch<Result<LeaseGroup, any Error>>
 
@@ -41,7 +46,7 @@ import Testing
         await #expect(throws: LockError.self) { try await value(of: outcome, after: time) }
     }
 
-    /// Also checks that no claim is left.
+    /// Ends all faults, releases the leases, and checks that nothing is left in the store.
     private func end(releasing leases: LeaseGroup...) async throws {
         for client in clients {
             client.line.heal()
@@ -139,6 +144,7 @@ import Testing
             }
         }
         await scene.clock.advance(by: .seconds(5))
+        // `begin()` and `end(_:)` return `nil` if the record was written.
         #expect(starts.all == Array(repeating: true, count: 30))
         await scene.clock.advance(by: .seconds(34))
         #expect(clients.dropFirst().allSatisfy { $0.line.callCount(of: .writeNote) > 0 })
@@ -174,7 +180,7 @@ import Testing
         let held = try await pool(1, on: near).acquire(.none)
         let first = start { try await pool(2, on: near).acquire(count: 2, .unlimited) }
         await scene.clock.advance(by: .seconds(1))
-        // So it reads before it learns that its ticket has timed out.
+        // The delay makes the waiter read the status before it learns that its ticket has timed out.
         try clients[1].line.keepInjecting(.delayedReply(Self.trip), into: [.acquire])
         let request = start { try await pool(1, on: far).acquire(far.waitLimit(timeout: .seconds(2))) }
         await scene.clock.advance(by: .milliseconds(1_999))

@@ -4,8 +4,10 @@ import Testing
 
 @testable import DistributedLocks
 
-/// Counts reads, and does with signals what a test says.
+/// A memory store that counts status reads, and treats requests for a change signal as the test chooses.
 private final class SignallingStore: LockStore {
+    /// Signals work (`raised`), are no capability of the store (`lacking`), are turned down (`declined`), fail with an
+    /// error (`denied`), or are accepted and never raised (`lost`).
     enum Signals: CaseIterable {
         case raised, lacking, declined, denied, lost
     }
@@ -21,7 +23,7 @@ private final class SignallingStore: LockStore {
     }
 
     var clock: LeaseClock { memory.clock }
-    /// Of the name `a`.
+    /// The number of status reads of the name `a`.
     var reads: Int { counts.withLock { $0.reads } }
     var signalRequests: Int { counts.withLock { $0.signals } }
 
@@ -53,7 +55,9 @@ private final class SignallingStore: LockStore {
     func close() async { await memory.close() }
 }
 
-/// A ``StatusFollower`` on a store with signals, or without, as `dlock wait` uses it.
+/// A ``StatusFollower`` waits for changes of a lock's status, as `dlock wait` does. It uses the store's one-shot change
+/// signal if there is one, and otherwise polls. It must see every release, without reading more often than polling
+/// would.
 @Suite struct StatusFollowerTests {
     private let clock = ManualClock()
     private let interval = PollInterval(.milliseconds(20) ... .seconds(1))
@@ -63,7 +67,7 @@ private final class SignallingStore: LockStore {
         return (store, LockService(store, configuration: .testing()))
     }
 
-    /// Follows `a` until it is free. The latch gets the time of that.
+    /// Follows `a` until it is free. `end` gets the time at which that was seen.
     private func waitUntilFree(_ locks: LockService) -> (task: Task<Void, any Error>, end: Latch<Duration>) {
         let follower = StatusFollower(locks, polls: interval, throttle: interval)
         let end = Latch<Duration>()
@@ -74,7 +78,7 @@ private final class SignallingStore: LockStore {
         return (task, end)
     }
 
-    /// Lets every task that is due run.
+    /// Advances the clock in small steps, so that each poll runs when it is due.
     private func pass(_ time: Duration) async {
         for _ in 0..<Int(time / .milliseconds(10)) { await clock.advance(by: .milliseconds(10)) }
     }
@@ -84,6 +88,7 @@ private final class SignallingStore: LockStore {
         let lease = try await locks.lock("a").acquire()
         let (_, end) = waitUntilFree(locks)
         await pass(.seconds(10))
+        // The first read finds the lock held, and the second one asks for the signal.
         #expect(store.reads == 2 && end.current == nil)
         await lease.release()
         await clock.settle { end.current != nil }

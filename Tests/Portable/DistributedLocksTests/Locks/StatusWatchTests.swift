@@ -4,7 +4,7 @@ import Testing
 
 @testable import DistributedLocks
 
-/// Reports a change only when the test says so.
+/// A memory store whose watches (subscriptions to changes) fire only when the test says so. It counts its listings.
 private final class WatchedStore: ChangeWatching {
     private struct State {
         var watches: [Int: @Sendable () -> Void] = [:]
@@ -25,7 +25,7 @@ private final class WatchedStore: ChangeWatching {
     var openWatches: Int { state.withLock { $0.watches.count } }
     var startedWatches: Int { state.withLock { $0.started } }
 
-    /// Ends after 20 s.
+    /// Calls `onChange` at the start and for each `reportChange()`. The watch ends by itself after 20 s.
     func watch(_ name: LockName?, onChange: @escaping @Sendable () -> Void) async throws {
         let number = state.withLock { state in
             state.started += 1
@@ -65,7 +65,9 @@ private final class WatchedStore: ChangeWatching {
     func close() async { await memory.close() }
 }
 
-/// A ``StatusFollower`` on a store with watches. It polls at each call.
+/// On a store with watches, a ``StatusFollower`` caches statuses until a watch reports a change. It must read again
+/// after a change, when a cached lease may have expired, and after 15 s at the latest. The poll interval is zero here,
+/// so without a watch each call reads.
 @Suite struct StatusWatchTests {
     private let clock = ManualClock()
     private let store: WatchedStore

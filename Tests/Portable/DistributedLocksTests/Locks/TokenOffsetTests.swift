@@ -2,7 +2,8 @@ import DistributedLocks
 import DistributedLocksTesting
 import Testing
 
-/// A service that has moved from a store with higher tokens.
+/// `tokenOffset` is added to the store's fencing tokens, so that they keep rising after a move from a store with higher
+/// ones. Every API must show and accept tokens with the offset, added exactly once.
 @Suite struct TokenOffsetTests {
     private let service: LockService
 
@@ -24,7 +25,8 @@ import Testing
         #expect(try await service.attach(detached).fencingToken == lease.fencingToken)
     }
 
-    /// As on Redis, which does not tell the token of a claim that is taken up.
+    /// `detach()` leaves a lock held without a process, and `attach` takes it over. Like Redis, the scripted store does
+    /// not report the token then, so it comes from the detached lease.
     @Test func `An attached lease keeps its token`() async throws {
         let scene = ServiceScene(detachesLeases: true) { $0.tokenOffset = 1_000 }
         let detached = try await scene.lock().acquire().detach()

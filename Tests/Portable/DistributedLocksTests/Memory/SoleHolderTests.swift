@@ -3,10 +3,12 @@ import Testing
 
 @testable import DistributedLocks
 
-/// A holder of the memory store has no queue, until something other than its release happens to its name.
+/// The memory store has a fast path: a name's only holder is kept without a queue, until something other than its
+/// release happens to the name. Callers must see no difference. `number` identifies the owner of a request.
 @Suite struct SoleHolderTests {
     private let store = MemoryStore()
 
+    /// The numbers of names on the fast path, and of names with a queue.
     private var counts: [Int] { store.state.withLock { [$0.soleHolders.count, $0.records.count] } }
 
     private func request(_ number: UInt64, _ name: String = "a") throws -> LockRequest {

@@ -7,6 +7,9 @@ import Testing
 
 @testable import DistributedLocks
 
+/// `LogThread` calls log handlers on its own thread, so that a blocked handler stops no timer or event loop. Messages
+/// must keep their order and their sender's task-local values, and be written before a service has closed.
+/// `escaping(on:)` makes a logger that logs through the thread.
 @Suite(.timeLimit(.minutes(10))) struct LogThreadTests {
     private struct Handler: LogHandler {
         let receive: @Sendable (LogEvent) -> Void
@@ -58,6 +61,8 @@ import Testing
         log.debug("later")
         try await thread.drained?.value()
 
+        // Debug messages may fill only 6 of the 8 places, which leaves room for a warning. The report counts the other
+        // 94 debug messages and 2 warnings.
         let report = "Log messages were dropped, since a log handler was too slow"
         #expect(events.all.map(\.message.description) == ["0", "1", "2", "3", "4", "5", report, "warning 0", "later"])
         #expect(events.all.compactMap { $0.metadata?["lock.count"] } == ["96"])

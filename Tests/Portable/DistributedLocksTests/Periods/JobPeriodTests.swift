@@ -3,7 +3,9 @@ import Testing
 
 @testable import DistributedLocks
 
-/// The period of a run, and how its mark counts after a deployment with another zone or start.
+/// A job that runs once in each period leaves a mark: a stored record of its run. After a deployment with another time
+/// zone or period start, the job must neither repeat that run nor skip the next one. So a mark counts for a new period
+/// if the two periods overlap by more than half, and their lengths differ by at most an eighth.
 @Suite struct JobPeriodTests {
     private static func hours(_ hours: Int64) -> UnixTime { UnixTime(microseconds: hours * 3_600_000_000) }
 
@@ -91,6 +93,8 @@ import Testing
         #expect(Self.isDue(try OnceSchedule(each: .day, zone: "Asia/Tokyo"), after: mark, at: Self.hours(30)))
     }
 
+    /// `once` counts a start just before a period for that period. A `PeriodicJobService` is never early, and has no
+    /// such lead (`withoutLead`), so its late run must not be taken for an early one.
     @Test func `A service's run at the very end of a period leaves the next period due for once`() throws {
         let schedule = try OnceSchedule(each: .day, zone: "UTC")
         var mark = try Self.mark(of: schedule.withoutLead, around: Self.hours(1))
@@ -98,6 +102,7 @@ import Testing
         #expect(Self.isDue(schedule, after: mark, at: Self.hours(24)))
     }
 
+    /// Earlier versions stored no end of the period. Such a mark gets no allowance for a shifted period.
     @Test(arguments: [nil, Int64.min, Int64.max, 0] as [Int64?])
     func `A mark without a usable end keeps the rule of earlier versions`(_ end: Int64?) throws {
         var mark = try Self.mark(of: OnceSchedule(every: .seconds(86_400)), around: Self.hours(1))

@@ -3,7 +3,9 @@ import Testing
 
 @testable import DistributedLocks
 
-/// The text that other programs, and other versions of this package, can read and write.
+/// The stored text that records the runs of a once-only job, kept in a note (a small text beside the lock). Other
+/// programs and other versions of this package read and write it, so its format must not change. A slot is the period
+/// or name for which the job runs once. `owner` is set while a run is not known to have ended.
 @Suite struct OnceNoteTests {
     private static let holder = Holder(host: "web-3", processID: 8_123, label: "nightly job")
     private static let period = OnceSlot.period(UnixTime(microseconds: 1_795_737_600_000_000))
@@ -38,7 +40,7 @@ import Testing
         var note = OnceNote?.none
         for number in 1...20 {
             let run = Self.run(.named("v\(number)"), began: Int64(number) * 1_000_000 + 5)
-            // A run that is not known to have succeeded has a sign of its own.
+            // Run 19 keeps its owner, so it must be remembered as not known to have succeeded.
             var next = OnceNote(run, after: note)
             next.owner = number == 19 ? OwnerID(high: 1, low: 2) : nil
             note = OnceNote(next.bytes)
@@ -51,12 +53,12 @@ import Testing
         #expect(last.earlierRun(in: .named("v7")) == nil && last.earlierRun(in: .named("v20")) == nil)
         let again = OnceNote(Self.run(.named("v20")), after: last)
         #expect(again.earlier == last.earlier)
-        // Later periods speak for the earlier ones.
+        // A run in a later period covers all earlier periods, so those are not listed.
         let first = OnceNote(Self.run(.period(UnixTime(microseconds: 5))), after: nil)
         #expect(OnceNote(Self.run(.period(UnixTime(microseconds: 9))), after: first).earlier.isEmpty)
     }
 
-    /// Other programs may compute it, too.
+    /// Earlier slots are stored as digests, which other programs must be able to compute.
     @Test func `The digest of a slot is the lower 48 bits of the FNV-1a hash of its line`() throws {
         let note = OnceNote(Self.run(.named("b")), after: OnceNote(Self.run(.named("a"), began: 7_000_000), after: nil))
         // FNV-1a of "slot a" is 0xaf95ffff58e15406, as another program computes it.
@@ -127,7 +129,7 @@ import Testing
             let run = try #require(OnceNote(bytes)?.run)
             #expect(run.slot == slot && run.holder.host == "vm" && run.end == nil && run.hasSucceeded)
             #expect(schedule.decide(LockNote(bytes: bytes, storeTime: run.began)) == .marked(run))
-            // The next run keeps it in mind.
+            // The note of the next run still lists that slot.
             let next = OnceNote(Self.run(.named("other"), began: run.began.microseconds), after: OnceNote(bytes))
             #expect(next.earlierRun(in: slot)?.hasSucceeded == true)
         }

@@ -3,7 +3,12 @@ import Testing
 
 @testable import DistributedLocks
 
-// How a pool appears in a status, and how it handles forced releases and deadlocks.
+// How a pool (a set of named resources) appears in a status, and how it handles forced releases and deadlocks. A pool
+// is built from plain locks: `gpu:pool:0` is resource 0, `gpu:pool` is the queue, and an exclusive lock on `gpu` is a
+// drain, which takes the whole pool. Users must see all that as one name, with their own labels.
+//
+// `request(list)` starts a task that takes resources from the pool `gpu`, and holds them until `end`. `grants` lists
+// the resources granted so far. `client()` makes another client, whose connection `line` takes injected faults.
 extension PoolTests {
     @Test(arguments: ["gpu", "gpu:pool:0"])
     func `A drained or stuck pool shows all waiters with their own labels`(_ locked: String) async throws {
@@ -70,6 +75,7 @@ extension PoolTests {
         await end(hung, next)
     }
 
+    /// A list of 399 resources is too long to publish in the queue, so others cannot tell what its waiter wants.
     @Test func `A waiter with an unknown list is not taken for a deadlock`() async throws {
         let (other, options) = (try await request(Array(1..<400), count: 399), LockOptions(yieldsInDeadlock: true))
         let large = try await request(Array(1..<400), count: 2)
@@ -95,6 +101,8 @@ extension PoolTests {
         try await locks.pool(name, of: 0..<size, options: options).withResource { _, _ in try await body() }
     }
 
+    /// Each row is the names that each job nests, the size of each pool, and how many jobs must give up. Here `grants`
+    /// gets 0 for a job that succeeds, and 1 for a job that gives up.
     @Test(arguments: [
         ([["a", "a"]], 1, 1), ([["a", "a"], ["a", "a"]], 2, 1), ([["a", "a"], ["a", "a"]], 3, 0),
         ([["a", "b"], ["b", "a"]], 1, 1), ([["a", "lock"], ["lock", "a"]], 1, 1),

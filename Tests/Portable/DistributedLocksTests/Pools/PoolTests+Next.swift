@@ -3,7 +3,12 @@ import Testing
 
 @testable import DistributedLocks
 
-// Requests of a pool with `LockOptions.goesNext`, which pass the ordinary waiters.
+// In a pool (a set of named resources), a request with `LockOptions.goesNext` passes the ordinary waiters. It passes
+// neither a holder nor a drain: an exclusive lock on `gpu`, which takes the whole pool. `gpu:pool:0` is the lock of
+// resource 0.
+//
+// `request(list)` starts a task that takes resources from the pool `gpu`, and holds them until `end`. `grants` lists
+// the resources granted so far. `client()` makes another client, whose connection `line` takes injected faults.
 extension PoolTests {
     @Test func `A request that goes next takes a free resource that a larger request waits for`() async throws {
         let holder = try await request([0])
@@ -44,6 +49,8 @@ extension PoolTests {
         await end(next)
     }
 
+    /// A ticket is a waiter's entry in the pool's queue. `goesNext` is stored in its label as `dlock-next`, so the same
+    /// text in a user's label has to be altered.
     @Test func `A label that equals the mark dlock-next does not make its ticket go next`() {
         let list = [ResourceName("0".utf8)]
         let text = PoolTicket(list: list, label: "dlock-next").text(limit: 256)

@@ -4,7 +4,15 @@ import Testing
 
 @testable import DistributedLocks
 
-// Which request of a pool gets which resource and when, and what that costs.
+// Which request of a pool (a set of named resources) gets which resource and when, and what that costs. A request takes
+// only resources that no holder has and no earlier waiter can use, and it takes all that it needs or none.
+//
+// `gpu:pool:0` is the lock of resource 0. A holder also has an entry, a shared lock on `gpu`, for each resource. So an
+// exclusive lock on `gpu`, a drain, takes the whole pool. A lane is the queue of the waiters with the same list and
+// count. A holder yields if it ends its work when `onContention` reports a waiter.
+//
+// `request(list)` starts a task that takes resources from the pool `gpu`, and holds them until `end`. `grants` lists
+// the resources granted so far. `client()` makes another client, whose connection `line` takes injected faults.
 extension PoolTests {
     private struct Job {
         let label: String
@@ -37,6 +45,7 @@ extension PoolTests {
             }
             await clock.advance(by: .seconds(2))
             let status = try await locks.status(of: "gpu")
+            // The model: `closed` has the resources that are held, or that an earlier waiter can use.
             var closed = Set(jobs.flatMap(\.got))
             for index in jobs.indices where jobs[index].got.isEmpty {
                 let job = jobs[index]
@@ -71,6 +80,7 @@ extension PoolTests {
     ) async throws {
         let (line, slow) = client()
         let (holders, picky) = ([try await request([0]), try await request([1])], try await request([0]))
+        // `first` joins the pool's queue, but its next acquire, that of the lane, stalls.
         try line.inject(nil, .stalledRequest, into: .acquire)
         let first = try await request([0, 1], on: slow, options: LockOptions(label: "first"))
         let second = try await request([0, 1], count: count)
@@ -141,7 +151,7 @@ extension PoolTests {
         let (earliest, waiter) = (
             try await locks.lock("gpu").acquire(), try await request([0, 1], count: 2, on: other)
         )
-        // Two resources, an attempt at each entry, and the first entry.
+        // Five acquires pass: two resources, an attempt at each entry, and the first entry. The second entry stalls.
         if isBetween { try line.inject(nil, nil, nil, nil, nil, .stalledRequest, into: .acquire) }
         let first = try await nextDrain(after: earliest)
         let second = Task { try await locks.lock("gpu").withLock { _ in grants.add(-1) } }
@@ -204,6 +214,7 @@ extension PoolTests {
     }
 
     @Test func `A holder of the former version still learns of a waiter`() async throws {
+        // Takes the resource and writes the entry by hand, as an earlier version of this package does.
         let (lease, asked) = (try await locks.lock("gpu:pool:0").acquire(), Recorder<Void>())
         let options = LockOptions(label: "dlock-pool \(lease.fencingToken) 0")
         let entry = try await locks.readWriteLock("gpu", options: options).read.acquire()

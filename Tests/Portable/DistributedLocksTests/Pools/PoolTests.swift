@@ -4,7 +4,12 @@ import Testing
 
 @testable import DistributedLocks
 
-/// Order and exclusion on every store are in the conformance suite.
+/// A pool gives each holder some of its named resources for itself. These tests cover failures, timeouts and status on
+/// the memory store; the conformance suite covers order and exclusion on every store.
+///
+/// The pool `gpu` is built from plain locks. `gpu:pool:0` is resource 0, and `gpu:pool` is the queue of waiters. A
+/// holder also has an entry for each resource: a shared lock on `gpu`, labelled `dlock-pool TOKEN RESOURCE,LABEL`. So
+/// an exclusive lock on `gpu`, a drain, waits for all holders and admits no new ones.
 @Suite struct PoolTests {
     let clock = ManualClock()
     let store: MemoryStore
@@ -17,7 +22,7 @@ import Testing
         locks = LockService(store, configuration: .testing())
     }
 
-    /// Another client, behind a connection of its own.
+    /// Another client, whose connection `line` takes injected faults. `offset` is added to its fencing tokens.
     func client(_ seed: UInt64 = 2, offset: UInt64 = 0) -> (line: FaultyStore, locks: LockService) {
         let line = FaultyStore(store)
         let configuration = LockConfiguration.testing {
@@ -26,7 +31,8 @@ import Testing
         return (line, LockService(line, configuration: configuration))
     }
 
-    /// Asks for a resource, and holds it until it is cancelled. Returns when it holds or waits.
+    /// Starts a task that asks for `count` of the resources in `list`, and holds them until it is cancelled. Returns
+    /// once the task holds or waits.
     func request(
         _ list: [Int],
         count: Int = 1,
@@ -45,6 +51,7 @@ import Testing
         return task
     }
 
+    /// Cancels requests, and lets their resources pass on.
     func end(_ tasks: Task<Void, any Error>...) async { await end(tasks) }
 
     func end(_ tasks: [Task<Void, any Error>]) async {
@@ -53,7 +60,8 @@ import Testing
         await clock.advance(by: .zero)
     }
 
-    /// A second drain in a row, behind which a waiter holds its resources.
+    /// Replaces the drain `first` by a second one. Behind a second drain a waiter keeps its resources, so that drains
+    /// cannot starve it.
     func nextDrain(after first: Lease) async throws -> Lease {
         let second = Task { try await locks.lock("gpu").acquire() }
         await clock.advance(by: .zero)
@@ -125,7 +133,7 @@ import Testing
         let pool = try locks.pool("gpu", of: [0, 1])
         let holder = try await request([0])
         #expect(try await pool.withResourceIfAvailable { resource, _ in resource } == 1)
-        // A waiter between its turn and its search.
+        // Stands for a waiter that has reached the front of the queue, and has not taken a resource yet.
         let turn = try await locks.lock("gpu:pool").acquire()
         #expect(try await pool.withResourceIfAvailable { resource, _ in resource } == nil)
         await end(holder)
@@ -196,6 +204,7 @@ import Testing
         await end(waiter)
     }
 
+    /// `step` is how many of the request's three acquires (queue, resource, entry) succeed before the fault.
     @Test(arguments: 0..<3, [Fault.lostRequest, .lostReply])
     func `A request that fails at any step leaves nothing`(_ step: Int, _ fault: Fault) async throws {
         let (line, other) = client()

@@ -3,6 +3,12 @@ import Testing
 
 @testable import DistributedLocks
 
+/// Runs under a lock can carry a sequence number, such as that of a deployment. A run is superseded, and must not
+/// start, once a higher number has started. The highest number is kept in a note: a small text in the store. With
+/// `.newestOnly` a run also steps aside for a higher number that only waits; `.rerun` and `.reset` allow a lower one.
+///
+/// The two clients share an in-memory store on a manual clock. A client's `line` is its connection, which takes
+/// injected faults.
 @Suite struct SequenceTests {
     private let scene = OnceScene()
     private let clients: [OnceScene.Client]
@@ -36,6 +42,7 @@ import Testing
 
     private func pass(_ seconds: Int) async { await scene.clock.advance(by: .seconds(seconds)) }
 
+    /// Each row is a policy, the numbers in the order of their arrival, and the numbers that run.
     private static let orders: [(SequencePolicy, [UInt64], [UInt64])] = [
         (.inOrder, [1, 5, 3, 4, 2], [1, 5]), (.inOrder, [1, 2, 2, 5], [1, 2, 2, 5]),
         (.newestOnly, [1, 2, 3, 4, 5], [1, 5]), (.newestOnly, [0, 5, 2, 5], [0, 5, 5]), (.rerun, [5, 3], [5, 3]),
@@ -64,6 +71,7 @@ import Testing
         for task in tasks { _ = try await task.value }
     }
 
+    /// The hint is a note that names the highest waiting number, so that not every waiter has to read a long queue.
     @Test(arguments: [nil, .zero] as [Duration?])
     func `A hint about a waiter that has gone stops no request`(timeout: Duration?) async throws {
         let hint = WaiterHint(started: 0, number: 9, owner: OwnerID(high: 1, low: 2))

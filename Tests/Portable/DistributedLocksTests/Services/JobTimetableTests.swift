@@ -3,7 +3,8 @@ import Testing
 
 @testable import DistributedLocks
 
-/// When a job is due in its period.
+/// When a periodic job with a local time of day is due. Each period must have one due time inside it, also when
+/// daylight saving time skips or repeats that time of day.
 @Suite struct JobTimetableTests {
     struct Case: CustomTestStringConvertible {
         var testDescription: String

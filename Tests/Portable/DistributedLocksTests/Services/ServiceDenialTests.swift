@@ -5,7 +5,9 @@ import Testing
 
 @testable import DistributedLocks
 
-/// Services whose store has accepted them, and then rejects their login.
+/// What the long-running job and leader services do when the store denies their login. A denial at the first start ends
+/// the service at once. After the store has accepted the client, denials are retried, and end the service only after
+/// five minutes in a row. `server.line` is the service's connection to the store, which takes injected faults.
 @Suite struct ServiceDenialTests {
     enum Kind: CaseIterable {
         case job, leader

@@ -2,6 +2,8 @@ import DistributedLocks
 import Foundation
 import Testing
 
+/// The `Codable` forms of fencing tokens, detached leases (leases without a process) and lock statuses. Encodings and
+/// keys must stay stable, and decoding must refuse values that no store can produce.
 @Suite struct CodableTests {
     private func json(_ value: some Encodable) throws -> String {
         let encoder = JSONEncoder()

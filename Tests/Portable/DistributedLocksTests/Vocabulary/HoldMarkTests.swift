@@ -2,7 +2,9 @@ import Testing
 
 @testable import DistributedLocks
 
-/// The mark that `dlock hold` stores in the label of its holder.
+/// `dlock hold` keeps a lock for as long as any process has a certain file descriptor open. To let an operator find
+/// those processes, it stores a mark in the holder's label: `dlock-hold OFFSET[,LABEL]`, with the offset of a byte that
+/// it has locked in that file. Decoding must restore the user's label, and take no other text for a mark.
 @Suite struct HoldMarkTests {
     private let mark = HoldMark(offset: 1 << 61)
 

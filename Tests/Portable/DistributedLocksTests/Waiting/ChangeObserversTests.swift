@@ -2,6 +2,8 @@ import Testing
 
 @testable import DistributedLocks
 
+/// `ChangeObservers` keeps the one-shot signals of readers that wait for a change of a lock. A signal that its reader
+/// has dropped must leave the table, or the table would leak. The tests drop a signal by keeping no reference to it.
 @Suite struct ChangeObserversTests {
     /// A key whose references show whether the table still has it.
     private final class Key: Hashable, Sendable {

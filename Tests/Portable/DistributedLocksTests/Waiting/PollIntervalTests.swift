@@ -1,6 +1,7 @@
 import DistributedLocks
 import Testing
 
+/// The pause between two polls grows by half each time, so that a short wait ends soon and a long one costs little.
 @Suite struct PollIntervalTests {
     @Test func `A poll interval grows up to its limit, stays there, and can be reset`() {
         var interval = PollInterval(.milliseconds(20) ... .seconds(1))

@@ -3,6 +3,8 @@ import Testing
 
 @testable import DistributedLocks
 
+/// A file's owner can set any modification time, so its conversion to microseconds must not overflow. The seconds are
+/// clamped to ±10¹², and nanoseconds are rounded down.
 @Suite struct FileTimeTests {
     private func modified(seconds: Int) -> Int64 {
         var info = stat()

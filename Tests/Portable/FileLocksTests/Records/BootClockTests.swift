@@ -2,7 +2,10 @@ import Testing
 
 @testable import DistributedLocks
 
+/// `BootClock` gives the file store the time since boot, and a number that identifies that boot. All processes of a
+/// machine must agree on both.
 @Suite struct BootClockTests {
+    /// The text is that of Linux's `timens_offsets`: clock, seconds, nanoseconds. The result is in microseconds.
     @Test func `The shift of a time namespace is read`() {
         let offsets = "monotonic           0         0\nboottime       100000     -7000\n"
         #expect(BootClock.offset(in: offsets) == 99_999_999_993)

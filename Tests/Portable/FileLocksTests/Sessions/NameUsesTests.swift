@@ -3,7 +3,9 @@ import Testing
 @testable import DistributedLocks
 @testable import TestSupport
 
-/// How a session of the file store tracks the names that it uses, and decides which lock files to watch.
+/// A session of the file store (one client) tracks the lock names that it uses, and watches only the lock files of
+/// names that it has held for a whole beat: one tick of its thread. `age()` is called at each beat, and returns the
+/// names whose watch starts, and those whose watch ends. `isSettled` says that the next beat would change nothing.
 @Suite struct NameUsesTests {
     @Test func `Only the files of names that are held for a whole beat are watched`() throws {
         var uses = NameUses()

@@ -3,6 +3,8 @@ import Testing
 @testable import DistributedLocks
 @testable import TestSupport
 
+/// The file store batches the waiters that join (arrivals) or leave (departures) the queue in a lock file. One call of
+/// `perform` locks the file, handles at most `FileSession.portion` of each, in order, and returns the rest.
 @Suite struct WorkQueueTests {
     @Test func `A large batch is done in portions, between which other processes can use the lock file`() async throws {
         let room = try StoreRoom()
@@ -27,6 +29,7 @@ import Testing
         let later = start.advanced(by: .seconds(60))
         batch = session.perform(batch, at: held.name, now: later)
         #expect(batch.departures.map(\.claim) == claims.suffix(3))
+        // A departure times out, counted from `since`, if the file stays busy. Progress must restart that time.
         #expect(batch.departures.allSatisfy { $0.since == later }, "they have got on, and are not stuck")
         #expect(session.perform(batch, at: held.name, now: later).isEmpty)
         #expect(try await store.status(of: held.name).waiters.isEmpty)

@@ -4,8 +4,12 @@ import Testing
 @testable import DistributedLocks
 @testable import TestSupport
 
-/// Opens lock files that commit 90e4bb1 wrote, in the former format: `idle` was held and released; `held` had a holder
-/// and two waiters when their processes were killed.
+/// The file store must respect lock files in its former format, which earlier versions still write: their living
+/// holders keep the lock, and fencing tokens keep rising. Such a file has two slots of 4,096 bytes, written in turn.
+///
+/// The tests open a copy of the files that commit 90e4bb1 wrote: `idle` was held and released; `held` had a holder and
+/// two waiters when their processes were killed. `revive()` makes those processes look alive until `end()`.
+/// `storeInThePast()` has a wall clock in 1970, so that higher tokens can only come from the files.
 @Suite struct FormerFormatTests {
     private let folder: StoredFolder
 
@@ -33,6 +37,7 @@ import Testing
         let bytes = TemporaryDirectory.contents(folder.room.path + "/locks/held.lock")
         let slots = [Array(bytes.prefix(4_096)), Array(bytes.suffix(4_096))]
         #expect(FormerLockFile(slots: slots)?.waiters.count == 2)
+        // The header has 32 bytes, and gives the length of the record at offset 16.
         let length = 32 + Int(slots[0][16])
         for index in 0..<length {
             var damaged = slots[0]
@@ -44,7 +49,7 @@ import Testing
     }
 
     @Test func `Files whose processes are dead are swept, and their tokens are kept`() async throws {
-        // By its clock all files are old enough to go.
+        // By this store's clock, all files are old enough to be swept (deleted as unused).
         let store = try folder.storeInThePast()
         _ = try await store.take(try claim("other"))
         try await waitUntil("swept") {

@@ -4,8 +4,12 @@ import Testing
 @testable import DistributedLocks
 @testable import TestSupport
 
-/// Opens the folder that commit 712338d wrote, see `Tests/StoredData/make_files.py`. The formats are the same since: a
-/// test that fails here means that folders of users no longer open.
+/// Opens a copy of the file store's folder that commit 712338d wrote, see `Tests/StoredData/make_files.py`. The formats
+/// are the same since: a test that fails here means that folders of users no longer open.
+///
+/// The folder's processes were killed; `revive()` makes them look alive until `end()`. `storeInThePast()` has a wall
+/// clock in 1970, so that higher fencing tokens can only come from the files. The lock `kept` is held without a
+/// process, until a stored time.
 @Suite struct StoredFolderTests {
     private let folder: StoredFolder
 
@@ -40,7 +44,7 @@ import Testing
         await store.close()
     }
 
-    /// These files do not say their version: all that later ones can do is to add to them.
+    /// These files have no version number, so a later version can only append to them.
     @Test func `What a newer version adds to the files of tokens and sessions is passed over, and kept`() async throws {
         let path = folder.room.path
         let tokens = TemporaryDirectory.contents(path + "/tokens")
@@ -69,6 +73,7 @@ import Testing
         await store.close()
     }
 
+    /// A slot is the period or name for which a job runs once.
     @Test func `Slots that have had their run are remembered`() async throws {
         let day = WallClock { UnixTime(microseconds: 1_797_971_638_527_812 + 3_600_000_000) }
         try folder.room.markAsSwept(at: day.now)
@@ -93,8 +98,8 @@ import Testing
         }
     }
 
-    /// A store on the machine that the folder was written on, so long before the end of the kept claim; its wall clock
-    /// was set back.
+    /// A store in the boot in which the folder was written, with its wall clock set back. Its boot clock shows 10 s
+    /// before the end of the kept claim, plus `later`.
     private func store(at kept: KeptUntil, later: Duration) throws -> FileStore {
         try folder.room.store(wallClock: WallClock { UnixTime(microseconds: 5) }) { configuration in
             configuration.bootClock = BootClock {

@@ -5,6 +5,8 @@ import Testing
 
 @testable import KubernetesLocks
 
+/// Which proxy the Kubernetes store takes from `HTTPS_PROXY` and `NO_PROXY`. No error or description may show the
+/// proxy's password, which is "sesame" here.
 @Suite struct ProxyChoiceTests {
     private func proxy(for host: String = "api.test", _ variables: [String: String]) throws -> Proxy? {
         try ProxyVariables { variables[$0] }.proxy(for: HostAddress(host: host, port: 443))

@@ -3,11 +3,18 @@ import Testing
 
 @testable import KubernetesLocks
 
+/// Connections to the Kubernetes API server through an HTTP, HTTPS or SOCKS5 proxy. The tunnel must not weaken the
+/// certificate check, and no failure may show the proxy's password ("sesame@").
+///
+/// A local peer plays a script, first as the proxy and then as the server. `failure(at:)` connects to it, and returns
+/// `nil` on success. Of the kinds of failure, `passing` is temporary. `siblingServer` has an untrusted certificate.
 @Suite struct ProxyDialerTests {
     typealias Script = [ScriptedPeer.Step]
 
     private static let tls = ScriptedPeer.Step.tls([.server])
+    /// The SOCKS login of RFC 1929: a version, then the user and the password, each after its length.
     private static let login: [UInt8] = [1, 1] + Array("u".utf8) + [7] + Array("sesame@".utf8)
+    /// The client offers two SOCKS5 methods, none (0) and password (2). The proxy picks the password.
     private static let methods = ScriptedPeer.Step.expect([5, 2, 0, 2], reply: [5, 2])
 
     private static func connect(_ status: Int) -> ScriptedPeer.Step {
@@ -16,6 +23,7 @@ import Testing
         return .expect(Array(head.utf8), reply: Array("HTTP/1.1 \(status) sesame\r\nVia: x\r\n\r\n".utf8))
     }
 
+    /// A SOCKS handshake for api.test and port 443 (bytes 1, 187). A `status` of 0 is success.
     private static func socks(_ status: UInt8) -> Script {
         let request: [UInt8] = [5, 1, 0, 3, 8] + Array("api.test".utf8) + [1, 187]
         return [methods, .expect(login, reply: [1, 0]), .expect(request, reply: [5, status, 0, 1, 0, 0, 0, 0, 0, 0])]

@@ -6,6 +6,8 @@ import Testing
 
 @testable import KubernetesLocks
 
+/// A credential plugin is a program that a kubeconfig names to get a token. On a timeout all its processes must be
+/// killed, not only the first one.
 @Suite struct SubprocessTests {
     @Test func `A credential plugin that times out leaves no descendant`() async throws {
         let folder = try TemporaryFolder()

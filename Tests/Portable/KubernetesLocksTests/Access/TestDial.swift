@@ -10,7 +10,9 @@ import TestSupport
 /// Opens one connection as the Kubernetes store would for a kubeconfig, to a ``ScriptedPeer``. The environment
 /// variables and the DNS of the host are not used.
 struct TestDial {
+    /// The `cluster` entry of the kubeconfig.
     var cluster: JSON = ["server": "https://api.test"]
+    /// The certificates of the kubeconfig's CA file.
     var trusted = [TestChain.intermediate]
     var variables: [String: String] = [:]
     var timeout = waitTimeout * 2

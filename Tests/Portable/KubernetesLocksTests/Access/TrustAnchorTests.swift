@@ -5,8 +5,13 @@ import Testing
 @testable import KubernetesLocks
 @testable import NetworkSupport
 
-/// Which server certificates a CA file makes trusted. The tests dial as the Kubernetes store, but all stores share the
-/// TLS code.
+/// Which server certificates a CA file makes trusted. Each certificate in the file is a trust anchor, be it a root, an
+/// intermediate or the server's own. Expiry, purpose and host name must still be checked. The tests dial as the
+/// Kubernetes store, but all stores share the TLS code.
+///
+/// `root` has issued the CAs `intermediate` and `sibling`, and these have issued `server` and `siblingServer`.
+/// `forgedServer` is signed by `server`, and `orphanedServer` by `expiredCA`. `failure(at:)` connects to a local peer
+/// that presents the chain, and returns `nil` on success.
 @Suite struct TrustAnchorTests {
     private static let anchors: [[TestChain]] = [
         [.intermediate], [.sibling, .intermediate], [.root, .intermediate], [.server], [.siblingServer, .server],

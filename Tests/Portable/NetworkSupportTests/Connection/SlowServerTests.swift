@@ -1,7 +1,13 @@
 import NetworkSupport
 import Testing
 
-/// Servers that gave way to another one, which then failed.
+/// A connection plan tries a store's servers in rounds. A server whose handshake is slow gives way to the next one. If
+/// all others then fail, one slow server is retried, or it would lose to the same broken server in every round. It may
+/// also be frozen and delay a failover, so after a failed retry it gets none for 20 timeouts of 2 s.
+///
+/// `PlanScript` reports events to the plan, and returns its orders for numbered attempts: "open" a connection, "greet"
+/// (start the handshake), or "drop". Its `greet` reports a finished handshake, and `wake` advances to the next timer.
+/// Times are in milliseconds.
 @Suite struct SlowServerTests {
     /// A plan whose first two servers were too slow and gave way, and whose third is in its handshake.
     private func handshakingWithLastServer() -> PlanScript {

@@ -2,7 +2,8 @@ import DistributedLocks
 import NetworkSupport
 import Testing
 
-/// The doctor's verdicts on the round trip and the clock of a server.
+/// The verdicts of `dlock doctor`, which diagnoses a store, on a server's round trip and clock. The server may have
+/// read its clock at any time between request and reply, so only a time well outside that span counts as skew.
 @Suite struct ServerFindingTests {
     @Test(arguments: [(249, Finding.Verdict.ok), (250, .warning), (999, .warning), (1_000, .unfit)])
     func `A round trip of a quarter of its limit or more gets a warning`(

@@ -4,6 +4,8 @@ import Testing
 
 @testable import NetworkSupport
 
+/// A client remembers its latest confirmed releases, to send them again after a failover that may have lost them. That
+/// memory must stay bounded.
 @Suite struct RecentReleasesTests {
     @Test func `Recent releases are bounded in number and age, and the latest comes first`() throws {
         let start = ManualClock().now

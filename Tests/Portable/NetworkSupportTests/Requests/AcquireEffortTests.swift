@@ -2,9 +2,13 @@ import DistributedLocks
 import NetworkSupport
 import Testing
 
-/// Whether a request that runs out of time is reported as a timeout of its wait.
+/// A wait for a lock can end while its last request has no reply yet. That is reported as a timeout of the wait only if
+/// the server still answers, and something other than the network has held the request up. Otherwise `timeout` returns
+/// `nil`. `requests` is the number of claims that the client is acquiring or releasing.
 @Suite struct AcquireEffortTests {
-    /// The wait lasts from second 10 to second 20.
+    /// The wait lasts from second 10 to second 20, and `answer` is the second of the server's last reply. That must be
+    /// at or after the end of the wait. In a burst of requests, which queue in the client, any reply since the start
+    /// counts.
     @Test(
         arguments: [
             (21, 20, 1, true), (21, 19, 1, false), (21, 10, 5_000, true), (21, 9, 5_000, false),

@@ -6,7 +6,8 @@ import Testing
 
 @testable import RedisLocks
 
-/// The URLs of Redis Sentinel and Redis Cluster.
+/// The URLs of Redis Sentinel and Redis Cluster. Sentinels have their own credentials, and may have their own TLS
+/// settings; `forSentinels` is the configuration for connections to them. `publicURL` is the URL without passwords.
 @Suite struct TopologyURLTests {
     private static let sentinels = ["a", "b"].map { RedisAddress.host($0, port: 26_379) }
 
@@ -28,6 +29,7 @@ import Testing
         let plain = try RedisConfiguration.read("redis+sentinel://user:pw@a/main/2", usual: "usual")
         #expect(plain.forSentinels?.credentials == nil && plain.forSentinels?.database == 0)
         let url = "redis+sentinel://a:26379/main?sentinel-user=watcher&sentinel-password-env=SECRET"
+        // The helper `read` supplies an environment in which SECRET is "from it".
         let own = try RedisConfiguration.read(url)
         #expect(own.credentials == nil && own.publicURL == url)
         #expect(

@@ -6,11 +6,13 @@ import Testing
 
 @testable import RedisLocks
 
-/// How script requests are combined into one call to Redis, and how its reply is divided among them.
+/// How requests for Lua scripts are combined into one call to Redis, and how its reply is divided among them. Batching
+/// must keep the order that matters for a lock, and give no request the reply or error of another. The script `.free`
+/// acquires and releases uncontended locks, and `.share` does the same for the readers or permits of one lock.
 @Suite struct ScriptBatchTests {
     private let results = Shared<[Int: Result<RESPValue, RequestFailure>]>([:])
 
-    /// Has two keys and one argument.
+    /// A request with two keys and one argument, which shows whether it was written as part of a batch.
     private struct Request: ScriptRequest {
         let number: Int
         var script: Script { .status }
@@ -24,7 +26,8 @@ import Testing
         func read(_ reply: RESPValue) -> Int? { nil }
     }
 
-    /// Without a script for batches it has to travel alone.
+    /// A request whose result goes to `results[lock]`. `script` is the script for its batch; with `nil` it is sent
+    /// alone. `name` limits the batch to one lock, and `isKnown` says that the server has the script cached.
     private func request(
         _ lock: Int,
         _ script: Script? = .free,

@@ -5,7 +5,9 @@ import Testing
 
 @testable import RedisLocks
 
-/// What a diagnosis of Redis advises about replicas, sentinels and the length of leases.
+/// What `dlock doctor` advises about Redis replicas, sentinels and the length of leases. Advice must work: following a
+/// finding's remedy has to remove the finding. `replicas=` in the URL is how many replicas must confirm a write, so a
+/// group needs one more than that to grant locks after a failover.
 @Suite struct FailoverRulesTests {
     private static let url = "redis+sentinel://s1,s2,s3/main"
 
@@ -40,6 +42,7 @@ import Testing
         try findings(replicas: 2, required: 1, lacksConfig: true).expect(.warning, "failover", saying: "CONFIG")
     }
 
+    /// `silence` is the sentinels' `down-after-milliseconds`.
     @Test(arguments: [1_010, 30_000, 100_000] as [Int64])
     func `The lease that is advised outlasts a failover`(_ silence: Int64) throws {
         func finding(_ seconds: Int) throws -> Finding {
@@ -50,6 +53,7 @@ import Testing
         #expect(try finding(advised).verdict == .ok && finding(advised - 1).verdict == .warning)
     }
 
+    /// `restart-grace` is the time for which a restarted server grants no locks, and it limits the length of leases.
     @Test(arguments: [("30s", true), ("60s", false)])
     func `The advice of a lease that restart-grace refuses says to raise the grace`(_ grace: String, _ isShort: Bool)
         throws

@@ -3,7 +3,8 @@ import Testing
 
 @testable import RedisLocks
 
-/// How the error texts of a Redis server are shortened and quoted.
+/// The error text of a Redis server is not trusted. It is shortened and escaped before it is shown, and checked for a
+/// password that it repeats.
 @Suite struct LongErrorTests {
     @Test(arguments: ["ERR ", "OOM ", "NOPERM ", ""])
     func `A few hundred bytes of a long error are quoted`(_ code: String) {

@@ -7,7 +7,9 @@ import Testing
 @testable import RedisTestSupport
 @testable import TestSupport
 
-/// Which of the addresses that Redis servers announce a client accepts.
+/// Which of the addresses that Redis sentinels and cluster nodes announce a client accepts. An unspecified address, or
+/// a loopback address of another machine, would lead to an unrelated server on the client's machine. The URL option
+/// `address-map` translates announced addresses into reachable ones.
 @Suite struct AnnouncementTests {
     private static func rule(reachedAt ip: String, _ query: String = "") throws -> AnnouncementRule {
         let endpoint = try Endpoint(

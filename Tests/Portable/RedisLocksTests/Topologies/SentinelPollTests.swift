@@ -5,13 +5,16 @@ import Testing
 @testable import RedisTestSupport
 @testable import TestSupport
 
-/// How the replies and messages of Redis sentinels decide which server is the primary.
+/// How the replies and messages of Redis sentinels decide which server is the primary. A poll asks all sentinels, and
+/// trusts a primary only if more than half of the known ones name it: those of the URL, and those that the replies
+/// name. A sentinel in TILT mode may have missed a failover. A `passing` failure is a temporary one.
 @Suite struct SentinelPollTests {
     private static let (old, new) = (HostAddress(host: "old", port: 1), HostAddress(host: "new", port: 1))
 
     private static func name(_ host: Character) -> ServerName { .host(HostAddress(host: "\(host)", port: 2)) }
 
-    /// A poll of the sentinels `listed`. A capital is another address of the same sentinel; all know `known`.
+    /// A poll in which each letter is a sentinel, and a capital is another address of the same sentinel. The URL has
+    /// `listed`, and each sentinel reports `known` as its peers.
     private static func poll(
         listed: String = "abc",
         known: String = "abc",
@@ -95,6 +98,7 @@ import Testing
         #expect(SentinelEvent(["message", channel, text].map(RESPValue.text), primaryName: "main") == event)
     }
 
+    /// Compares one sentinel's answer with its previous one. `.doubt` asks for a new poll of all sentinels.
     @Test func `A sentinel that names a new primary causes a switch, but after a silence only a poll`() {
         func result(_ answer: SentinelLink.Answer, after last: SentinelLink.Answer?) -> SentinelLink.Notification? {
             answer.notification(after: last, trusted: Self.old)
@@ -107,6 +111,7 @@ import Testing
         #expect(result(.names(Self.new), after: .names(Self.new)) == nil)
     }
 
+    /// Parses the replies of a sentinel that names the primary `old`. With a `nil` id it refuses `SENTINEL MYID`.
     private static func report(id: String?, peers: [(id: String, host: String, port: Int)]) throws -> SentinelReport {
         let entries = peers.map { RESPValue.map(["runid", $0, "ip", $1, "port", "\($2)"].map(RESPValue.text)) }
         let replies: [RESPValue] = [

@@ -7,7 +7,12 @@ import Testing
 @testable import ZooKeeperFake
 @testable import ZooKeeperLocks
 
-/// How concurrent requests for the children of one node share a single listing.
+/// Each request for a ZooKeeper lock needs a listing of the lock's children that was made after its own node.
+/// Concurrent requests share listings, so that many readers do not cost one each, but never one that was sent before
+/// they asked.
+///
+/// `wants` returns whether to send a request at once. `ended` returns the requests that share the finished listing
+/// (`same`), and the one to send now (`next`).
 @Suite struct SharedListsTests {
     private struct Request: Identifiable {
         let id: Int
@@ -21,7 +26,7 @@ import Testing
         #expect(isSent)
         let first = lists.ended(Request(id: 1), of: "/a")
         #expect(first.same.isEmpty && first.next?.id == 5)
-        // Who comes now needs a later one.
+        // A request that arrives after listing 5 was sent cannot share it.
         let isLaterSent = lists.wants(Request(id: 12), of: "/a")
         #expect(!isLaterSent)
         for id in 2...4 {

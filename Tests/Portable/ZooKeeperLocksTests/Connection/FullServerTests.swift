@@ -8,7 +8,8 @@ import Testing
 @testable import ZooKeeperFake
 @testable import ZooKeeperLocks
 
-/// A server that takes no more connections from one address (`maxClientCnxns`) resets them.
+/// A ZooKeeper server that takes no more connections from one address (`maxClientCnxns`) resets them. The client must
+/// recognize such a full server, and keep waiting for it. For an unreachable one it gives up after `connect-wait`.
 @Suite struct FullServerTests {
     private static let wait = ZooKeeperConfiguration().connectWait
 
@@ -39,7 +40,7 @@ import Testing
         for _ in 0..<3 {
             _ = await time.settle { time.sleeperCount > 0 }
             await time.advance(by: wait)
-            // It waits again, or has come to its end.
+            // Only the wait for a full server lasts beyond the first `connect-wait`.
             guard isFull else { break }
         }
         defer { timers.close() }
@@ -47,6 +48,7 @@ import Testing
             do { _ = try await request.value } catch let error as LockError { return error }
             return nil
         }
+        // 7 stands for a connection, which the request must still be waiting for.
         #expect(gate.connected(7))
         #expect(try await request.value == 7)
         return nil

@@ -3,7 +3,13 @@ import Testing
 
 @testable import ZooKeeperLocks
 
-/// Try-locks: claims that do not wait. The first in the queue may be another try-lock that is about to leave.
+/// Try-locks on ZooKeeper: claims that do not wait, whose nodes are marked as "asking". The first node in the queue may
+/// be another try-lock that is about to leave. So a try-lock stays until that node is gone or shows that it holds the
+/// lock, or both could fail on a free lock.
+///
+/// The script drives the state machine of one claim, the contender, without a server: it supplies replies, and gets the
+/// next requests. `first` is the node ahead, and `Script.node` is the claim's own. `unsure(on:)` says that no watch
+/// event has come for a while.
 @Suite struct ContenderAskingTests {
     private typealias Script = ContenderScript
 
@@ -13,13 +19,13 @@ import Testing
     private static let nodes = [first, Script.node]
     private static let watch = Operation.watch(paths: [Script.path, "/app/" + first])
 
-    /// What is read of a claim that does not want to wait.
+    /// The reply to a read of a try-lock's node. An ACL version (`aversion`) above 0 shows that it holds the lock.
     private static func asking(showsHolder: Bool = false) -> Script.Outcome {
         let text = NodeText.bytes(Script.owner, Holder(host: "web-3", waitingSince: nil), isAsking: true)
         return .reply(.data(text, Stat(czxid: 30, aversion: showsHolder ? 1 : 0)))
     }
 
-    /// A claim that stays, since the first in the queue did not want to wait either.
+    /// A try-lock that has read the node ahead and left, found that node to be a try-lock too, and so has queued again.
     private static func staying() -> Script {
         var script = Script(isImpatient: true, describesHolder: false)
         #expect(script.begin(nodes) == .send([read, delete]))

@@ -2,7 +2,8 @@ import Testing
 
 @testable import ZooKeeperLocks
 
-/// The client's side of a SASL DIGEST-MD5 login.
+/// The client's side of a SASL DIGEST-MD5 login to ZooKeeper. A login succeeds only if the server proves, in `rspauth`,
+/// that it knows the password too. `SessionScript` has the login, challenge and proof of the example in RFC 2831.
 @Suite struct DigestMD5Tests {
     private static func message(to challenge: String, user: String = "app") throws(SASLError) -> [UInt8] {
         try DigestMD5(user: user, password: "secret", clientNonce: "c").response(to: Array(challenge.utf8)).message

@@ -6,11 +6,16 @@ import Testing
 @testable import ZooKeeperFake
 @testable import ZooKeeperLocks
 
-/// How a ZooKeeper session logs in on each connection, before it sends anything else.
+/// A ZooKeeper session must log in on each connection before it sends anything else, even `closeSession`. A SASL login
+/// takes two requests, which the server answers with a challenge and with its proof of the password.
+///
+/// `SessionScript` drives the session's state machine without a server, and returns its effects. Requests are numbered
+/// by xid. `greet()` answers the connection's handshake, `end()` cuts the connection, and `lapse()` lets servers be
+/// silent until the client gives the session up. The session has the ID 77, and a timeout of 10 s.
 @Suite struct SessionLoginTests {
     private static let attached = SessionLine.attached(SessionInfo(id: 77, timeout: .seconds(10)))
 
-    /// Has sent the first token, as request 1.
+    /// A session that has sent its first SASL token, as request 1.
     private static func loggingIn() -> SessionScript {
         SessionScript.attached { $0.sasl = SessionScript.login }
     }

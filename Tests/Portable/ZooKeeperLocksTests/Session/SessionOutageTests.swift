@@ -5,8 +5,11 @@ import Testing
 @testable import ZooKeeperFake
 @testable import ZooKeeperLocks
 
-/// What an outage may last until `dlock run` ends its command: the session's proofs, the lease and the plan for its
-/// loss together.
+/// How long a ZooKeeper outage may last before `dlock run` ends its command. A short outage must end no work, yet the
+/// lease must end before servers can expire the session.
+///
+/// The test simulates three parts together. `SessionProof` derives from answered requests ("proofs") how long the
+/// session certainly lives. `LeaseMachine` renews the lease from that, and `LossPlan` decides when to end the command.
 @Suite struct SessionOutageTests {
     private typealias Instant = LeaseClock.Instant
 
@@ -61,7 +64,7 @@ import Testing
             // At any moment between two proofs, long after the beginning.
             let start = timeout * 4 + timeout * moment / 400
             let end = try Self.end(timeout, from: start)
-            // There is time to connect.
+            // A twentieth of the timeout is left to reconnect after the silence.
             #expect(end.asked >= timeout / 3 + timeout / 20, "\(start): \(end)")
             #expect(end.lost >= timeout / 2, "\(start): \(end)")
             #expect(end.lost < timeout, "\(start): \(end)")

@@ -24,8 +24,12 @@ private struct RefusalLog: LogHandler {
     }
 }
 
-/// A session is full when the paths of its nodes reach the option `session-bytes`. The tests use the smallest limit,
-/// which has room for six nodes with long names.
+/// At the end of a session, ZooKeeper writes the paths of all its nodes into one transaction. Servers cannot read that
+/// back if it exceeds `jute.maxbuffer`, so the store limits these paths by the option `session-bytes`. A claim that
+/// does not fit is refused, and harms no other. Bytes stay reserved for as long as a node may exist.
+///
+/// The tests use a fake server and the smallest limit, which has room for six nodes with long names. `fillSession()`
+/// takes locks with other long names until one is refused. A slash in a name is escaped, and takes three bytes.
 @Suite(.timeLimit(.minutes(10))) struct FullSessionTests {
     private static let limit = "&session-bytes=20000"
 
@@ -54,6 +58,7 @@ private struct RefusalLog: LogHandler {
         )
     }
 
+    /// The recipe is the client library whose node names the store uses. `both` needs two nodes for each lock.
     @Test(arguments: [("curator", 6), ("kazoo", 6), ("both", 3)])
     func `A full session refuses a claim, keeps its locks, and has room after a release`(_ recipe: String, _ count: Int)
         async throws
@@ -76,6 +81,7 @@ private struct RefusalLog: LogHandler {
         try await withService { service, store, _ in
             let lock = try service.lock(name)
             let holder = try await lock.acquire()
+            // `queue()` starts an acquire in a task, and returns once it waits.
             let served = try await lock.queue()
             let cancelled = try await lock.queue()
             let others = try await service.fillSession()
@@ -91,6 +97,7 @@ private struct RefusalLog: LogHandler {
         }
     }
 
+    /// On its way to a permit, a claim has a node in the semaphore's queue and one in its mutex.
     @Test func `A permit counts as two nodes against session-bytes`() async throws {
         try await withService { service, store, _ in
             let permit = try service.semaphore(name, permits: 10).permit
@@ -124,11 +131,13 @@ private struct RefusalLog: LogHandler {
             let before = store.reservedBytes
             try await server.command { zooKeeper in
                 try zooKeeper.create("/locks/a")
+                // The server creates the node, and sends nothing more on this connection.
                 zooKeeper.faults = [FakeFault(action: .mute, path: "/locks/a/")]
             }
             let request = try FakeStores.request("a")
             let acquire = Task { try await store.acquire(request) }
             try await waitUntil("the node") {
+                // `head` is the server's current tree.
                 try await server.command { $0.head.node("/locks/a")?.children.count == 1 }
             }
             acquire.cancel()
@@ -136,6 +145,7 @@ private struct RefusalLog: LogHandler {
             #expect(store.reservedBytes > before)
 
             try await server.command { zooKeeper in
+                // Only the next deletion fails. Cutting the connections of server 0 replaces the muted one.
                 zooKeeper.faults = [FakeFault(action: .fail(.noAuth), code: .delete)]
                 zooKeeper.cutAll(of: 0)
             }
@@ -211,6 +221,7 @@ private struct RefusalLog: LogHandler {
 
     @Test func `The smallest session-bytes has room to upgrade the lock with the longest path`() async throws {
         try await FakeZooKeeperServer.with { server in
+            // The leading slash counts towards the limit.
             let chroot = String(repeating: "c", count: ZooKeeperPath.maximumChrootLength - 1)
             let url = "zookeeper://\(server.addresses)/\(chroot)?timeout=30s&recipe=both\(Self.limit)"
             try await closing(LockService(try ZooKeeperStore(url))) { service in

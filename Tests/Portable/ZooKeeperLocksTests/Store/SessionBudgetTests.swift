@@ -3,7 +3,10 @@ import Testing
 
 @testable import ZooKeeperLocks
 
-/// How the bytes of a session's node paths are counted against the option `session-bytes`.
+/// How the bytes of a session's node paths are counted against the option `session-bytes`. ZooKeeper writes all these
+/// paths into one transaction when the session ends, and cannot read one back that is too large. So a claim, identified
+/// by its owner ID, reserves its bytes before it sends anything, and keeps them until its nodes are certainly gone.
+/// `attached()` says that the client has a session.
 @Suite struct SessionBudgetTests {
     private let first = OwnerID(high: 0, low: 1)
     private let second = OwnerID(high: 0, low: 2)
@@ -56,6 +59,7 @@ import Testing
         #expect(budget.used == used)
     }
 
+    /// During an upgrade a claim may have the nodes of a reader and those of the writer.
     @Test func `An upgrade doubles the reserved bytes until the mode is settled, however often it is tried`() {
         var budget = makeBudget()
         budget.endAcquire(of: first, mayHaveNodes: true)
@@ -78,6 +82,7 @@ import Testing
         )
         for kind in [ContenderNode.Kind.exclusive, .shared] {
             let paths = NodePrefixes(first, recipe: recipe, kind: kind).prefixes.map { "/ä/ü/\($0)\(Int32.min)" }
+            // Each path has a length field of 4 bytes. `Int32.min` is the longest suffix of a sequential node.
             let bytes = paths.reduce(0) { $0 + 4 + $1.utf8.count }
             #expect(bytes <= plan.sessionBytes(below: "/ä"))
         }

@@ -3,12 +3,15 @@ import Testing
 
 @testable import ZooKeeperLocks
 
-/// What `ZooKeeperClaims` tells a waiting claim of reconnects, denials and releases.
+/// `ZooKeeperClaims` tracks a store's claims (requests for locks) for as long as servers may have nodes of them. A
+/// waiting claim must learn of everything that affects its wait. After a reconnect it is told that it is "unsure": it
+/// may have missed a watch event.
 @Suite struct WaitingClaimsTests {
     private let claims = ZooKeeperClaims(label: "x", limits: ZooKeeperLimits())
     private let owner = OwnerID(high: 0, low: 1)
 
-    /// What a claim learns that waits while `events` happen.
+    /// The notifications that a claim gets if it waits while `events` happen. `connection` is the number of the last
+    /// connection that the claim knows of; with `nil` it asks for no such check.
     private func notices(knowing connection: Int?, _ events: () -> Void = {}) async throws -> [String] {
         let (stream, wait) = AsyncStream.makeStream(of: WaitEnd.self)
         let claim = LockClaim(name: try LockName("a"), mode: .exclusive, owner: owner)
@@ -43,6 +46,7 @@ import Testing
         #expect(try await notices(knowing: 0) == ["\(closed)"])
     }
 
+    /// Only `/a/1` is deleted. A claim with other nodes, or with a creation of unknown outcome (`uncertain`), stays.
     @Test func `Deleting the nodes of a lost lock removes its claim, unless it has asked for new nodes`() throws {
         let claim = LockClaim(name: try LockName("a"), mode: .exclusive, owner: owner)
         for (nodes, stays) in [
