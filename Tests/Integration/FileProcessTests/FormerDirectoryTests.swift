@@ -5,8 +5,11 @@ import Testing
 
 @testable import TestSupport
 
-/// The default directory of earlier versions.
+/// Earlier versions kept file locks in `/tmp/dlock-UID` by default. Locks in different directories do not exclude each
+/// other, so `dlock` warns while a living process uses that former directory. Only a directory that the user owns, and
+/// that others cannot write to, is trusted.
 @Suite struct FormerDirectoryTests {
+    /// A temporary store directory, which plays the former one.
     private let room: StoreRoom
 
     init() throws {
@@ -25,6 +28,7 @@ import Testing
         #expect(FileStore.formerDirectoryInUse(besides: room.path, at: room.path) == nil, "it is used now, too")
         await store.close()
         #expect(found() == nil)
+        // A directory that the killed processes of an earlier version have left. `revive` makes them look alive.
         let left = try StoredFolder(of: "90e4bb1")
         #expect(found(left.room.path) == nil, "its processes are dead")
         let sessions = left.revive()
@@ -62,7 +66,8 @@ import Testing
 
         """
 
-    /// Runs `dlock` as a user with a home.
+    /// Runs `dlock` as a user with a home. It must be silent at first, and warn while another `dlock` holds a lock in
+    /// the former directory.
     private static let script = """
         mkdir /tmp/home
         chown 12345 /tmp/home

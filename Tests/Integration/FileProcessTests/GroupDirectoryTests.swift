@@ -5,7 +5,12 @@ import Testing
 @testable import DistributedLocks
 @testable import TestSupport
 
-/// A folder of the file store that the users of a Unix group share.
+/// A folder of the file store that the users of a Unix group (here 41000) share. It must belong to root and the group,
+/// with mode 2770. Any member can put files there, so the store must follow no link, and must not harm files that are
+/// not its own.
+///
+/// Besides lock files, the folder has notes (metadata of a lock), `tokens` (the floor for new fencing tokens), and
+/// `swept`. That file is the stamp: its age tells when the next sweep for unused files is due.
 @Suite(.timeLimit(.minutes(10)), .enabled(if: geteuid() == 0, "needs root")) struct GroupDirectoryTests {
     private let room: StoreRoom
 
@@ -16,7 +21,7 @@ import Testing
 
     private func service() throws -> LockService { LockService(try room.store { $0.group = "41000" }) }
 
-    /// Uses a lock file, a note, the token floor and the stamp of the sweeper.
+    /// Runs a job, which uses a lock file, a note, the token floor and the stamp. Returns the error's text, if any.
     private func failure() async throws -> String? {
         let locks = try service()
         var failure: String?
@@ -33,6 +38,7 @@ import Testing
         try await check.run(on: fixture).cancelTestIfSkipped()
     }
 
+    /// The cases: no setgid bit, open to all, sticky, the wrong group, and the wrong owner.
     @Test(arguments: [
         (0, 41_000, 0o770), (0, 41_000, 0o2777), (0, 41_000, 0o3770), (0, 41_001, 0o2770), (7, 41_000, 0o2770),
     ])
@@ -56,6 +62,7 @@ import Testing
     func `A link in the place of a file is never followed`(_ name: String, isHard: Bool) async throws {
         let target = try outside()
         #expect((isHard ? link(target, "\(room.path)/\(name)") : symlink(target, "\(room.path)/\(name)")) == 0)
+        // A link in the place of the stamp need not fail the job.
         #expect(try await failure()?.contains("it is a link") ?? (name == "swept"))
         #expect(isUntouched(target))
     }
@@ -110,6 +117,7 @@ import Testing
         #expect(try await failure()?.contains("has other files") == true)
     }
 
+    /// The creator has left its draft as a second hard link to the lock file. That link must not get the file refused.
     @Test func `A file whose creator has died halfway is used`() async throws {
         let draft = "\(room.path)/\(OwnerID(from: .system)).draft"
         #expect(

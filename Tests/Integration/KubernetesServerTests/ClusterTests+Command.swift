@@ -8,7 +8,7 @@ import Testing
 
 // Runs `dlock`, configured as in a pod, and the example manifests against a real Kubernetes API server.
 extension ClusterTests {
-    /// With the files and variables of a pod.
+    /// A `dlock` with the service account files and the environment variables that it would have in a pod.
     private func pod(in namespace: TestNamespace) -> CommandLineTool {
         var tool = CommandLineTool(store: "kubernetes:?timeout=20s&service-account=\(namespace.folder)")
         tool.environment = [
@@ -34,6 +34,7 @@ extension ClusterTests {
         try await pods[1].waitForOutput("up")
         let shown = try await RunningProcess(namespace.cluster.kubectl("get", "leases", "-n", namespace.name))
             .finished()
+        // kubectl shows the Lease's holder, whose identity has the pid of the new leader.
         #expect(shown.output.contains("_\(pods[1].processID)_dlock-"), "\(shown)")
         for pod in pods.dropFirst() { try await pod.release() }
     }
@@ -61,6 +62,7 @@ extension ClusterTests {
         try PromisedList.kubernetesJSON.expect(in: lines)
     }
 
+    /// The server must accept all 12 objects of the example manifests without a warning.
     @Test func `The examples are admitted in a restricted namespace`() async throws {
         let namespace = try await TestNamespace()
         let words = try namespace.cluster.kubectl(

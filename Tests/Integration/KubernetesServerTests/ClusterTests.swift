@@ -6,11 +6,19 @@ import Testing
 @testable import KubernetesLocks
 @testable import ServerSupport
 
-/// The tests of this target share one cluster, and some restart it.
+/// The Kubernetes store, which keeps each lock in a Lease object, against a real API server and etcd. Through faults,
+/// holders must exclude each other or learn of their loss, and fencing tokens must increase. The tests are serialized,
+/// since they share one cluster and some restart it.
+///
+/// `with` gives its body two lock services in a new namespace; `withProxy` puts the first behind a proxy that injects
+/// faults. `cluster.admin` sends a raw API request. `queue()` starts a waiter and returns once it has queued;
+/// `turn(after:)` expects its grant with a higher token, and releases the lock.
 @Suite(.serialized, .timeLimit(.minutes(10))) struct ClusterTests {
+    /// A lease that outlasts the test, so that no expiry hides a fault.
     let long = LockOptions(ttl: longLease)
 
-    /// As `withProxy`, but no watch of the first service times out. That causes a read, which hides a missed event.
+    /// As `withProxy`, but no watch of the first service times out. A timeout causes a read, which would hide a missed
+    /// event.
     func withLastingWatches(
         in namespace: TestNamespace,
         clock: LeaseClock = .continuous,
@@ -61,6 +69,7 @@ import Testing
                     ) == .notFound
                 )
             }
+            // A delayed write is based on the version from before. `.null` means that the server has refused it.
             let late = before.replaced(by: before.annotation, at: WallClock.system.now)
             #expect(try await namespace.cluster.admin(.update, namespace.leases + "/a", late) == .null)
         }
@@ -105,6 +114,7 @@ import Testing
             try await cluster.etcd.pause()
             try files.copyItem(atPath: data, toPath: backup)
             cluster.etcd.resume()
+            // Moves the tokens far beyond those in the backup.
             for _ in 0..<30 { try await locks.lock("a").expectFree() }
             let lease = try await locks.lock("a", options: long).acquire()
             for server in [cluster, cluster.etcd] as [any TestServer] { try await server.kill() }
@@ -147,6 +157,7 @@ import Testing
         }
     }
 
+    /// Queued readers get the lock (are promoted) one by one. Their client is stalled here, so that never finishes.
     @Test func `A reader that does not wait joins readers that are still being promoted`() async throws {
         try await TestNamespace().withProxy { silent, other, proxy in
             let writer = try await other.lock("a").acquire()
@@ -190,6 +201,7 @@ import Testing
             await lease.release()
             try await waitUntil("client-go") { rival.hasLed }
             let waiter = try await lock.queue()
+            // client-go must keep its lock for as long as it renews it. It shows as a holder without a token.
             try await Task.sleep(for: .seconds(17))
             let status = try await locks.status(of: "leader")
             #expect(status.holders.map(\.token) == [nil] && status.waiters.count == 1)

@@ -6,7 +6,13 @@ import Testing
 @testable import PostgresLocks
 @testable import ServerSupport
 
-/// The procedure by itself, without a store.
+/// The stored procedure `dlock.run`, called directly, without a store. It takes a JSON array of requests (a batch), and
+/// answers with a line for each, followed by messages for waiters. Batching must change no result.
+///
+/// Its further arguments are the client's ID, its epoch, and its presence: the key of an advisory lock that shows that
+/// the client is connected. A client without a presence polls for its messages. In a request, `ms` is the lease, and
+/// `mode` is 0 (exclusive), -1 (shared) or a number of permits. A claim is a holder or a waiter. Times in the tables
+/// are microseconds, and rows come back as their columns joined by `|`.
 @Suite struct BatchTests {
     private func connect(_ kind: PostgresKind = .system) async throws -> (TestSchema, SQLConnection) {
         let schema = try await TestSchema.new(kind)
@@ -18,7 +24,7 @@ import Testing
         #"{"op":"\#(operation)","name":"\#(name)","owner":"\#(OwnerID(high: UInt64(name), low: UInt64(owner)))"\#(more)}"#
     }
 
-    /// Each answer and message, split into words.
+    /// Runs a batch as client 1. Returns each answer and message, split into words.
     @discardableResult
     private func run(_ requests: [String], on database: SQLConnection) async throws -> [[Substring]] {
         try await database.run("CALL dlock.run($1, 1, 0, 1)", "[\(requests.joined(separator: ","))]")[0]
@@ -60,6 +66,7 @@ import Testing
         }
     }
 
+    /// The answer `queued` tells how many waiters are ahead. The cap keeps the cost independent of the queue's length.
     @Test func `An arrival counts at most 256 waiters`() async throws {
         let (_, database) = try await connect()
         var counts: [Substring] = []
@@ -71,6 +78,8 @@ import Testing
         #expect(counts.map { Int($0) } == (0..<299).map { min($0, 256) })
     }
 
+    /// `dlock.guard` keeps a lock from the next holder until its transaction ends, even after a release. Tokens follow
+    /// the clock, unless the last one is higher, as 8e15 is.
     @Test func `A batch respects guards, and tokens that are ahead of the clock`() async throws {
         let (schema, database) = try await connect()
         let acquires = { (owner: Int) in
@@ -115,6 +124,8 @@ import Testing
         #expect(try await database.run(minutes) == ["t|60"])
     }
 
+    /// A parked waiter has closed its connection, and keeps its place. Its grant must last for the minute of the
+    /// parking, and not only for its lease of 100 ms.
     @Test func `A grant waits for a parked waiter, also beyond its lease`() async throws {
         let database = try await connect().1
         let park = request("park", 0, owner: 1, #","ms":60000"#)
@@ -127,6 +138,7 @@ import Testing
         )
     }
 
+    /// The message `first` tells a waiter that it now heads the queue. `lease` is the new holder's, in milliseconds.
     @Test(arguments: [(100, ["granted", "first"]), (60_000, ["granted"])])
     func `The next waiter is woken only if a lease can end before its heartbeat`(_ lease: Int, _ expected: [Substring])
         async throws
@@ -141,6 +153,8 @@ import Testing
         #expect(try await run([request("release", 0)], on: database).dropFirst().map { $0[0] } == expected)
     }
 
+    /// The session caches its query plans while the tables are empty. With 1,280 locks in them, a batch must still read
+    /// fewer than 500 rows.
     @Test(arguments: PostgresKind.allCases)
     func `Plans that were made for empty tables do not scan full ones`(_ kind: PostgresKind) async throws {
         let (schema, database) = try await connect(kind)

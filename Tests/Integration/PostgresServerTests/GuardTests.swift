@@ -7,7 +7,12 @@ import Testing
 @testable import PostgresLocks
 @testable import ServerSupport
 
-/// The SQL function `dlock.guard`, which ties a transaction of the application to a held lock.
+/// The SQL function `dlock.guard`, which ties a transaction of the application to a held lock. It fails unless the lock
+/// is held with the given token. Once it has passed, nobody else gets the lock until the transaction ends, even after a
+/// release or a loss, so the transaction cannot commit under the next holder.
+///
+/// `begin(under:)` begins a transaction, calls the guard, and returns whether that passed. `queue()` starts a waiter
+/// and returns once it has queued; `turn(after:)` expects its grant with a higher token, and releases the lock.
 @Suite struct GuardTests {
     @Test(arguments: PostgresKind.allCases, ["READ COMMITTED", "REPEATABLE READ", "SERIALIZABLE"])
     func `A guard keeps its name, while renewals and other names continue`(_ kind: PostgresKind, _ isolation: String)
@@ -66,6 +71,8 @@ import Testing
         }
     }
 
+    /// Each case is a lock name, and its text in the view `dlock.locks`. The client adds `tokenOffset` to the server's
+    /// tokens, so the guard's arguments must leave it out.
     @Test(arguments: [
         ([0xFF, 0, 1], #"\xff0001"#), (Array("a\u{1B}[2J".utf8), #"\x611b5b324a"#),
         (Array(#"ä'"); --\x"#.utf8), #"ä'"); --\x"#),

@@ -9,8 +9,11 @@ import Testing
 @testable import PostgresLocks
 @testable import ServerSupport
 
+/// Logins of the PostgreSQL client on real servers. TLS modes and authentication methods must work as in libpq. A
+/// failure must name its cause without showing the password, and a rotated password must be picked up.
 @Suite struct LoginTests {
-    /// Logs in, and says how.
+    /// Logs in, and returns the authentication method, followed by " tls" if the connection is encrypted. `boundScram`
+    /// is SCRAM with channel binding.
     private func login(_ server: some TestServer, as user: String = "app:sesame", _ query: String = "") async throws
         -> String
     {
@@ -25,6 +28,7 @@ import Testing
     @Test(arguments: PostgresKind.allCases)
     func `Each sslmode and each method works as in libpq`(_ kind: PostgresKind) async throws {
         let (own, other) = (try await TestCertificates.make(names: ["DNS:db.test"]), try await TestCertificates.make())
+        // Lines for pg_hba.conf. The user `bare` may connect only without TLS, and `secure` only with it.
         let rules = [
             "host all old all md5", "host all plain all password", "hostssl all \"Test client\" all cert",
             "hostssl all bare all reject", "hostnossl all secure all reject",
@@ -114,6 +118,7 @@ import Testing
         let url = "postgres://\(role)@\(hosts)/shop?lock-schema=\(role)&password-file=\(path)"
         try await closing(LockService(try PostgresStore(url))) { service in
             for _ in 0..<12 { await expectError(hasDeadHost ? "unreachable" : "denied") { try await service.list() } }
+            // The server's log must have fewer failed logins than the 12 requests, but at least one retry.
             #expect((2...9).contains(schema.server.log.ranges(of: "failed for user \"\(role)\"").count))
             _ = try folder.file("secret", token)
             try await waitForSuccess(of: "the login") { try await service.list() }

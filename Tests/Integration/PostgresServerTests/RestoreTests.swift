@@ -9,12 +9,17 @@ import Testing
 @testable import PostgresLocks
 @testable import ServerSupport
 
-/// Dumps, restores and `TRUNCATE`.
+/// Restores, copies and `TRUNCATE` can erase the row of a holder that is still working. A waiter that has seen that
+/// holder must not get the lock before its lease would have ended, so the waiter's heartbeat puts a placeholder in its
+/// place.
+///
+/// The loss is recognized by the mark of the tables, `dlock.tables()`, which changes when they are truncated or
+/// replaced. `dlock.claims` has the holders and waiters, and the doctor is `dlock doctor`.
 @Suite struct RestoreTests {
     private static let truncation =
         "TRUNCATE dlock.names, dlock.claims, dlock.notes, dlock.watchers, dlock.mail, dlock.clients, dlock.meta"
 
-    /// Dumps the schema, and returns its restore.
+    /// Dumps the schema, and returns a closure that restores the dump.
     private func dump(_ schema: TestSchema, _ options: String...) async throws -> () async throws -> Void {
         let (folder, url) = (try TemporaryFolder(), "postgres://admin@\(schema.server.address)/shop")
         try await blocking {
@@ -37,9 +42,10 @@ import Testing
             try await dump(schema, "--schema-only", "--no-acl")()
             let findings = try await StoreKind.postgres.diagnose(schema.url())
             findings.expect(.ok, "trial")
-            // Clients of 0.2.0 need the row.
+            // Clients of 0.2.0 need the row of `dlock.meta`, so it must exist after the restore and after a truncation.
             #expect(try await schema.sql("TABLE dlock.meta; \(Self.truncation); TABLE dlock.meta").count == 2)
             findings.expect(.warning, "privileges", saying: "PUBLIC")
+            // Runs the SQL that the remedy advises.
             try await schema.sql(String(findings.remedy("privileges").drop { $0 != "R" }.dropLast()))
             try await StoreKind.postgres.diagnose(schema.url()).expect(.ok, "privileges")
         }
@@ -64,6 +70,7 @@ import Testing
                     let rows = try await schema.sql(
                         "SELECT state, pid IS NULL, expires > now() + '5 min' FROM dlock.locks"
                     )
+                    // The holder without a pid is the placeholder, which has the long lease of the vanished one.
                     return rows == ["holds|t|t", "waits|f|"]
                 }
                 store.checks.checkAll()
@@ -76,7 +83,8 @@ import Testing
         }
     }
 
-    /// The copy has the holder's token, and a lease that has ended since. So only the mark of the tables tells.
+    /// The copy has the holder's token, with a lease that has ended since. So only the mark of the tables shows that
+    /// this is no ordinary expiry.
     @Test(arguments: PostgresKind.forSlowTests)
     func `A waiter waits out the lease when a copy replaces the database`(_ kind: PostgresKind) async throws {
         try await TestPostgres.with(kind) { server in
@@ -107,12 +115,13 @@ import Testing
         }
     }
 
-    /// What a waiter gets that has seen a holder, was removed as dead, and returns after the holder's release.
+    /// Plays a waiter that has seen a holder and the mark `tables`, was removed as dead, and returns to a free lock.
+    /// Returns "granted" or "queued".
     private func returningWaiter(to schema: TestSchema, tables: String) async throws -> String {
         let waiter = #"{"owner":"\#(OwnerID(from: .system))","ms":30000,"place":1,"tables":\#(tables),"lease":500000}"#
         let heartbeat = #"CALL dlock.run('[{"op":"heartbeat","name":"a","waiters":[\#(waiter)]}]')"#
         try await schema.sql(heartbeat)
-        // Its return has begun a pause.
+        // The waiter's return has begun a short pause in grants, in which other waiters can return. Waits for its end.
         try await schema.waitFor([], from: "SELECT 1 FROM dlock.claims WHERE ttl = 0 AND expires > dlock.now()")
         let answer = try await schema.sql(heartbeat)
         return answer[0].contains("=") ? "granted" : "queued"

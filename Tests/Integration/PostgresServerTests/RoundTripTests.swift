@@ -8,7 +8,11 @@ import Testing
 @testable import PostgresLocks
 @testable import ServerSupport
 
-/// The client's clock moves only while the proxy holds a reply back.
+/// How many round trips the PostgreSQL client needs, and from when its timeouts count. The client sends queued requests
+/// together, as one batch.
+///
+/// A proxy holds replies back, and the client's clock moves only then, so the tests decide how long a round trip seems
+/// to take. The request timeout is 60 s.
 @Suite struct RoundTripTests {
     private typealias Proxy = FaultProxy<ProxiedPostgres>
 
@@ -44,6 +48,7 @@ import Testing
         }
     }
 
+    /// Schema version 3 does not limit the size of an answer, so there each status needs a batch of its own.
     @Test(arguments: [false, true])
     func `Statuses share a batch if the schema bounds its answer`(isOld: Bool) async throws {
         if isOld { try await schema.installVersion3() } else { try await schema.install() }
@@ -54,6 +59,7 @@ import Testing
         }
     }
 
+    /// With 130 readers that have long labels, only one status fits into an answer. The server postpones the other.
     @Test func `A status that does not fit into its batch is repeated alone`() async throws {
         try await schema.install()
         try await schema.sql(
@@ -66,6 +72,7 @@ import Testing
         try await withStore { store, proxy in
             try await connectSlowly(store, proxy)
             let name = try LockName("a")
+            // Makes the next batch wait for both calls.
             store.client.session?.expect(2, afterTrip: .seconds(1))
             async let first = store.status(of: name)
             async let second = store.status(of: name)
@@ -75,6 +82,8 @@ import Testing
         }
     }
 
+    /// After a slow round trip with two calls, the client expects two more. So the first of them waits for the second,
+    /// and four calls need two batches.
     @Test func `Tasks that one answer wakes share the next batch to a distant server`() async throws {
         try await schema.install()
         try await withStore { store, proxy in
@@ -91,6 +100,8 @@ import Testing
         }
     }
 
+    /// The request ahead is answered at 40 s. So at 80 s only the call with a fixed deadline is overdue, and the one
+    /// with a moving deadline follows at 100 s.
     @Test func `A timeout counts from the last answer to a request ahead`() async throws {
         try await schema.install()
         try await withStore { store, proxy in
@@ -113,6 +124,7 @@ import Testing
         }
     }
 
+    /// The installation takes 80 s and succeeds, while an ordinary request times out.
     @Test func `The installation of the schema has a longer timeout than other requests`() async throws {
         try await withStore { store, proxy in
             let session = try await store.client.connect(.unlimited)
@@ -132,6 +144,7 @@ import Testing
         }
     }
 
+    /// Connects with a round trip of 1 s, so that the client takes the server for a distant one.
     private func connectSlowly(_ store: PostgresStore, _ proxy: Proxy) async throws {
         let listen = proxy.when(.holdReply) { $0.text.contains("LISTEN") }
         async let session = store.client.connect(.unlimited)
@@ -139,6 +152,7 @@ import Testing
         _ = try await session
     }
 
+    /// Waits until the rule holds a reply, advances the clock, and lets the reply through.
     private func pass(_ time: Duration, during rule: ProxyRule<ProxiedPostgres>) async throws {
         try await rule.happened()
         clock.jump(by: time)

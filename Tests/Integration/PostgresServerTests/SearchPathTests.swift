@@ -7,7 +7,12 @@ import Testing
 @testable import PostgresLocks
 @testable import ServerSupport
 
-/// No name is resolved through a search path that another role controls.
+/// The store's SQL must resolve no name through a search path that another role controls. Otherwise that role could
+/// have its own code run with the privileges of the schema's owner. The store must not change the application's path
+/// either.
+///
+/// Shadows are objects named like the built-in ones that the SQL uses; each writes to the server's log when it runs.
+/// `diagnose` runs `dlock doctor`, whose "trial" takes real locks.
 @Suite struct SearchPathTests {
     /// The role `app` owns the database, so it controls `public` and every session's path. The superuser owns the
     /// locks.
@@ -81,6 +86,7 @@ import Testing
         try await session.run(#"CALL \#(schema.name).run('[{"op":"list"},{"op":"force","name":"a"}]')"#)
     }
 
+    /// Statements that have the server compile each routine of the schema, without calling it.
     private func validations(in schema: TestSchema) async throws -> [String] {
         try await schema.sql(
             Statement.safePath + """
@@ -90,6 +96,7 @@ import Testing
         )
     }
 
+    /// Does as the superuser what the store does besides calling routines: applying the schema, diagnosing and locking.
     private func administer(_ schema: TestSchema) async throws {
         try await schema.apply(as: "admin")
         try await StoreKind.postgres.diagnose(schema.url(as: "admin")).expect(.ok, "trial")
@@ -106,9 +113,10 @@ import Testing
         try await schema.sql("TRUNCATE dlock.claims, dlock.meta")
     }
 
-    /// Covers the lines that no call has reached.
+    /// Checks how names are bound in the lines that no call has reached.
     private func expectOwnPaths(_ schema: TestSchema, _ shadows: Shadows) async throws {
-        // A variable cannot have a type that is only a name.
+        // Creates a shell type (a name without a definition) for each built-in type. No variable can have such a type,
+        // so a routine fails to compile if it finds one through the path.
         try await schema.sql(
             Statement.safePath + """
                 CREATE SCHEMA shells;
@@ -126,13 +134,14 @@ import Testing
             try await session.run(statement)
         }
 
-        // The text of a function in SQL is bound at each call. A bound copy shows to what.
+        // A SQL function with a text body resolves its names at each call. A copy with `BEGIN ATOMIC` resolves them at
+        // its creation, and `pg_depend` then shows to what.
         let unbound = """
             FROM pg_catalog.pg_proc p JOIN pg_catalog.pg_language l ON l.oid = prolang
             WHERE pronamespace = 'dlock'::pg_catalog.regnamespace AND prosqlbody IS NULL
               AND 'search_path=pg_catalog, pg_temp' <> ALL (coalesce(proconfig, '{}'))
             """
-        // While the shells hide the types, these are printed with their schema.
+        // While the shell types hide the built-in ones, the server prints those with their schema.
         let copies = try await session.run(
             """
             SELECT format('CREATE FUNCTION dlock.copy_%s(%s) RETURNS %s BEGIN ATOMIC %s; END', p.oid,

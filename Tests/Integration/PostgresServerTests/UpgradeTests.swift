@@ -7,7 +7,12 @@ import Testing
 @testable import PostgresLocks
 @testable import ServerSupport
 
-/// From the schemas of 0.2.0 to 0.4.0. `scripts/versions` adds their clients.
+/// Upgrades from the PostgreSQL schemas of earlier releases. An upgrade must give the same schema as a new
+/// installation, keep locks, tokens and privileges, and change nothing if it fails. `scripts/versions` also tests the
+/// clients of those releases.
+///
+/// Numbers such as `from` are schema versions. A guard is an open transaction that has called `dlock.guard`
+/// (`begin(under:)`), which keeps the lock from the next holder. The doctor is `dlock doctor`.
 @Suite struct UpgradeTests {
     private func oldSchema(_ kind: PostgresKind = .system, version: Int = 1) async throws -> TestSchema {
         let schema = try await TestSchema.new(kind)
@@ -62,7 +67,7 @@ import Testing
         )
         #expect(findings.remedy("schema").contains("dlock schema --apply"))
         findings.expect(.ok, "trial")
-        // As a client does that has lost the race to install.
+        // A client that has lost the race to install runs the installation on an existing schema.
         try await schema.install()
         #expect(try await catalog(of: schema) == before)
     }
@@ -129,7 +134,7 @@ import Testing
         #expect(try await version(of: schema) == PostgresSchema.version)
     }
 
-    /// A running step, a dump, and a monitor.
+    /// The blockers stand for a running lock request, a dump, and a monitoring query.
     @Test(arguments: [
         #"SELECT dlock.step('[{"op":"list"}]', NULL, 0, NULL)"#, "LOCK dlock.clients IN ACCESS SHARE MODE",
         "TABLE dlock.locks",
@@ -145,6 +150,7 @@ import Testing
         try await schema.upgrade()
     }
 
+    /// Invents a future schema version, whose migration step records the lock timeout under which it runs.
     @Test func `A later step runs once, as the owner and with a short lock timeout`() async throws {
         let schema = try await oldSchema()
         var later = SchemaScript()
@@ -168,6 +174,7 @@ import Testing
         findings.expect(.ok, "schema", saying: "version \(PostgresSchema.version + 2)")
     }
 
+    /// New tokens must exceed `swept_token`, which is set far ahead of the clock here.
     @Test func `An upgrade keeps the floor of the tokens`() async throws {
         let schema = try await oldSchema()
         try await schema.sql("UPDATE dlock.meta SET swept_token = 8e15")

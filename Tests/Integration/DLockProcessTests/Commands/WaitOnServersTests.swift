@@ -4,12 +4,15 @@ import Testing
 
 @testable import ServerSupport
 
-/// `dlock wait` learns of the end by a signal or a watch. Without one it would read again only after 15 or 30 s.
+/// `dlock wait` blocks until a lock is free. On a server store it must learn of that from a notification, without
+/// polling. If it missed the notification, its next regular read would come only after 15 or 30 s.
+///
+/// A scene has a real server, a proxy that counts the requests of `dlock`, and a direct client (`other`).
 @Suite(.timeLimit(.minutes(10))) struct WaitOnServersTests {
     /// How the lock is held.
     enum Hold: CaseIterable {
         case exclusive, readers, permit, pool
-        /// The store keeps it for some more seconds after its release.
+        /// With `holdAtLeast`: the store keeps the lock for 6 s from its grant, even if it is released earlier.
         case exclusiveAtLeast, readersAtLeast
     }
 
@@ -51,7 +54,8 @@ import Testing
                 #expect(scene.count(of: .status) > 0)
             }
 
-            // PostgreSQL is read every 5 s in any case; `ChangeSignalTests` shows its signals.
+            // The lock is free by `end`, also with `holdAtLeast`. PostgreSQL is read every 5 s in any case, so
+            // `ChangeSignalTests` checks its notifications.
             let end = max(ContinuousClock.now, start + .seconds(6))
             #expect(try await waiter?.finished().exitCode == 0)
             // A bound on real time, since no option delays the next regular read.
@@ -71,7 +75,8 @@ import Testing
             #expect(try await tool.run("renew", "--ttl", "1s", lease).exitCode == 0)
             let start = ContinuousClock.now
             #expect(try await waiter.finished().exitCode == 0)
-            // Before the next regular read. On Kubernetes it ends only after the clock margin of 10 s.
+            // The wait must end before the next regular read. Kubernetes is exempt: a lease there ends only after a
+            // further 10 s, the margin for clock skew.
             if store != .kubernetes { #expect(ContinuousClock.now - start < .seconds(25)) }
         }
     }

@@ -2,7 +2,19 @@ import Testing
 
 @testable import ServerSupport
 
-/// Who is ended when a hold is lost, and who is not.
+/// Which processes are ended when the lock of `dlock hold` is lost. Work must not continue without its lock, so the
+/// sharers (the processes that have the hold's descriptor) and their descendants end. Unrelated processes and
+/// interactive shells are spared.
+///
+/// `dlock hold --fd 9 x` takes the lock x for a shell script. A background process, the keeper, holds it while any
+/// process has that descriptor open; a second one, the guard, ends the work if the keeper is killed.
+///
+/// A scene is a bash script in which every command must succeed; `HoldScene` defines its helpers. `$HOLD` opens
+/// descriptor 9 and holds x. `sh step` is the work: it creates the file `working`, and keeps an flock on `referee`
+/// until the file `go` exists. `start` runs a script in the shell `$SH`, with the pid `$script`, and `begin` also waits
+/// for its step. `await` repeats a command until it succeeds, `exits` expects an exit code, and `all_ended` means that
+/// no dlock process is left. `open_prompt` starts an interactive shell, and `enter` types into it. Exit code 80 reports
+/// a lost lock; 143 and 137 mean TERM and KILL. `queue_rival` queues a next holder, which fails if the step still runs.
 @Suite(.timeLimit(.minutes(10)), .enabled(if: Namespaces.areAllowed, HoldScene.requirement))
 struct HoldLossTests {
     @Test(arguments: TestedStore.allCases)
@@ -52,6 +64,7 @@ struct HoldLossTests {
         try await HoldScene.play(scene, in: shell)
     }
 
+    /// The limit is `--hold-at-most`. The script's trap can run only if TERM comes before KILL.
     @Test(arguments: HoldScene.shells)
     func `At the limit TERM comes first, and a release in the trap reports the loss`(shell: String) async throws {
         let scene = #"""
@@ -76,6 +89,8 @@ struct HoldLossTests {
         try await HoldScene.play(scene)
     }
 
+    /// `\023` is Ctrl-S, which blocks all output to the terminal, including the message about the loss. `\021` (Ctrl-Q)
+    /// resumes it.
     @Test func `A terminal that is stopped by Ctrl-S does not keep the lock past its limit`() async throws {
         let scene = #"""
             open_prompt
@@ -91,6 +106,8 @@ struct HoldLossTests {
         try await HoldScene.play(scene)
     }
 
+    /// The keeper is stopped, so `dlock release` still waits for it when it is killed. The script must then end with
+    /// the exit code of that command, and not by a signal.
     @Test func `After a release the death of the keeper ends nothing`() async throws {
         let scene = #"""
             begin "$HOLD; sh step; dlock release --fd 9"

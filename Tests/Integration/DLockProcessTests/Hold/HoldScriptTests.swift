@@ -2,10 +2,22 @@ import Testing
 
 @testable import ServerSupport
 
-/// A lost hold ends its script, however that was started, and spares an interactive shell, whatever its name.
+/// When the lock of `dlock hold` is lost, its script must be ended, however it was started. An interactive shell must
+/// be spared, whatever its name. The tests try to make one look like the other.
+///
+/// `dlock hold --fd 9 x` takes the lock x for a shell script. A background process, the keeper, holds it while any
+/// process has that descriptor open; a second one, the guard, ends the work if the keeper is killed.
+///
+/// A scene is a bash script in which every command must succeed; `HoldScene` defines its helpers. `$HOLD` opens
+/// descriptor 9 and holds x. `sh step` is the work: it creates the file `working`, and keeps an flock on `referee`
+/// until the file `go` exists. `start` runs a script in the shell `$SH`, with the pid `$script`, and `begin` also waits
+/// for its step. `await` repeats a command until it succeeds, `exits` expects an exit code, and `all_ended` means that
+/// no dlock process is left. `open_prompt` starts an interactive shell, and `enter` types into it. Exit code 80 reports
+/// a lost lock; 143 and 137 mean TERM and KILL.
 @Suite(.timeLimit(.minutes(10)), .enabled(if: Namespaces.areAllowed, HoldScene.requirement))
 struct HoldScriptTests {
-    /// As in a container, root lacks `CAP_SYS_PTRACE`: it can signal the processes of other users, but not read them.
+    /// A preamble for scenes with hidden descriptors. As in a container, root lacks `CAP_SYS_PTRACE`: it can signal
+    /// `$HIDDEN`, a process of another user, but cannot see which descriptors that process has.
     private static let withoutTracing = #"""
         SH="setpriv --bounding-set=-sys_ptrace $SH"
         HIDDEN='setpriv --reuid 65534 sleep 901'
@@ -120,6 +132,7 @@ struct HoldScriptTests {
         try await HoldScene.play(scene, in: shell)
     }
 
+    /// Without TERM the consumer would see only the end of its input, and commit incomplete data.
     @Test func `A reader of the script's data gets TERM, so that it does not take the loss for their end`() async throws
     {
         let scene = #"""

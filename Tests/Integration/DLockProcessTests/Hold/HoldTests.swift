@@ -2,7 +2,19 @@ import Testing
 
 @testable import ServerSupport
 
-/// How long a hold lasts, and what its script sees.
+/// How long the lock of `dlock hold` lasts, and what its script sees. The lock must cover all of the script's work, and
+/// be free afterwards.
+///
+/// `dlock hold --fd 9 x` takes the lock x for a shell script. A background process, the keeper, holds it while any
+/// process has that descriptor open; a second one, the guard, ends the work if the keeper is killed.
+///
+/// A scene is a bash script in which every command must succeed; `HoldScene` defines its helpers. `$HOLD` opens
+/// descriptor 9 and holds x. `sh step` is the work: it creates the file `working`, and keeps an flock on `referee`
+/// until the file `go` exists. `start` runs a script in the shell `$SH`, with the pid `$script`, and `begin` also waits
+/// for its step. `await` repeats a command until it succeeds, `exits` expects an exit code, and `all_ended` means that
+/// no dlock process is left. `queue_rival` queues a next holder, which fails if the step still runs. `finish_step`
+/// checks that x is still held, ends the step, and expects the rival to succeed. Exit code 75 means a busy lock, and 64
+/// wrong usage.
 @Suite(.timeLimit(.minutes(10)), .enabled(if: Namespaces.areAllowed, HoldScene.requirement))
 struct HoldTests {
     @Test(arguments: TestedStore.allCases)
@@ -136,6 +148,8 @@ struct HoldTests {
         try await HoldScene.play(scene, in: shell)
     }
 
+    /// A keeper that kept an inherited pipe would make its reader hang. One that kept the descriptor of another hold
+    /// would keep that lock. So a, b and c must be free once their descriptors are closed, and d still held.
     @Test(arguments: HoldScene.shells)
     func `The keeper keeps no pipe and no other hold open`(shell: String) async throws {
         let scene = #"""
@@ -217,6 +231,7 @@ struct HoldTests {
         try await HoldScene.play(scene)
     }
 
+    /// No thread of the keeper or the guard may have a context switch for 3 s.
     @Test func `An idle keeper sleeps`() async throws {
         let scene = #"""
             begin "$HOLD; sh step"
@@ -228,6 +243,7 @@ struct HoldTests {
         try await HoldScene.play(scene)
     }
 
+    /// Runs the replacements for flock(1) that the migration guide prints.
     @Test(arguments: HoldScene.shells)
     func `The lines that replace the forms of flock work`(shell: String) async throws {
         let scene = #"""

@@ -8,7 +8,10 @@ import Testing
 @testable import ServerSupport
 @testable import TestSupport
 
-/// What scripts rely on: see ``PromisedList``.
+/// Checks that `dlock` stays compatible with scripts written for earlier versions.
+///
+/// A ``PromisedList`` is a stored list of lines, such as the options or exit codes that a version has promised. Each
+/// test describes the current program in such lines, and `expect(in:)` fails if a promised one is missing.
 @Suite(.timeLimit(.minutes(10))) struct CommandPromiseTests {
     @Test func `Every promised command, flag, option and argument exists, and nothing more is required`() async throws {
         let dump = try await CommandLineTool().run("--experimental-dump-help")
@@ -41,6 +44,7 @@ import Testing
         ]
         var lines = errors.map { "\(DLockExit.code(for: $1)) \($0)" } + codes.map { "\($1) \($0)" }
         try await TestedStore.redis.with { tool in
+            // After sequence number 2, work with number 1 is superseded, and does not run.
             try await tool.run("run", "--sequence", "2", "x", "--", "true")
             let run = try await tool.run("run", "--sequence", "1", "x", "--", "false")
             let acquire = try await tool.run("acquire", "--sequence", "1", "--ttl", "10m", "x")
@@ -57,6 +61,7 @@ import Testing
     @Test func `Every promised environment variable is read by dlock, or set for its command`() async throws {
         let tool = CommandLineTool()
         var lines = Set(StoreRegistry.standard.passwordVariables.map { "\($0) is read" })
+        // A variable counts as read if a bad value causes an error that names it.
         for (name, wrong) in ["DLOCK_STORE": "nonsense://x", "DLOCK_TOKEN_OFFSET": "nonsense"] {
             let status = try await tool.run("run", "x", "--", "true", environment: [name: wrong])
             if status.exitCode == DLockExit.usage, status.errors.contains(name) { lines.insert("\(name) is read") }

@@ -4,7 +4,8 @@ import Testing
 
 @testable import ServerSupport
 
-/// Spellings of 90e4bb1 that have others beside them now.
+/// Spellings of an earlier version (commit 90e4bb1) must keep working beside the newer ones, since scripts may use
+/// them.
 @Suite(.timeLimit(.minutes(10))) struct FormerSpellingTests {
     private typealias Members = Finished.Members
 
@@ -29,6 +30,7 @@ import Testing
         _ = try await (holder.finished(), waiter.finished())
     }
 
+    /// `clients` is the expected number in each of the three scenarios of `dlock bench`.
     @Test(arguments: [("5", [1, 5, 5]), ("1", [1, 1, 2])])
     func `bench takes one number of clients for all scenarios`(_ number: String, _ clients: [Int]) async throws {
         let bench = try await CommandLineTool().run("bench", "--clients", number, "--duration", "10ms", "--json")

@@ -9,7 +9,14 @@ import Testing
 @testable import ServerSupport
 @testable import TestSupport
 
+/// The doctor on real Redis servers. It must find each setting that endangers locks, leave no key behind, and show no
+/// password or foreign value.
+///
+/// The doctor (`dlock doctor`, `diagnose`) returns findings, each with the name of a check, a verdict and perhaps a
+/// remedy. The verdicts are ok, unseen (cannot be checked), warning and unfit (locks do not work), and `problems` lists
+/// the findings that are not ok. The check "trial" takes real locks.
 @Suite struct DiagnosisTests {
+    /// A server that passes every check. One without `appendonly` gets "warning persistence".
     private static let fit = TestRedisServer.Options(arguments: ["--appendonly", "yes", "--appendfsync", "no"])
 
     private func diagnose(_ url: String, _ options: String = "", ttl: Duration = .seconds(300)) async throws
@@ -75,9 +82,11 @@ import Testing
                 return try await diagnose("redis://locks:secret@\(server.address)", "&prefix=app:" + more)
             }
             #expect(try await findings(without: "").problems == [])
+            // Without one of these, locks still work.
             let optional = [
                 "+scan", "+client|info", "+client|kill", "+client|tracking", "+client|caching", "+pubsub|numsub",
             ]
+            // The loop skips these. The last four are tested on their own below.
             let others = ["+hello", "+select", "+client|setname", "+subscribe", "+publish", "+info", "+wait"]
             // Only earlier versions need these.
             let former = ["+incr", "+zpopmin"]
@@ -219,6 +228,8 @@ import Testing
         try await TestRedisServer.with { server in
             try await RedisProxy.with(server) { proxy in
                 try await server.must("SCRIPT", "LOAD", Script.release.source)
+                // Stops the doctor in the middle of its trial. The key that ends in `:fence` has the trial's last
+                // token.
                 let handOver = proxy.when(.holdReply) { $0.text(1) == Script.release.sha1 }
                 let diagnosis = Task { try await diagnose("redis://\(proxy.address)") }
                 try await handOver.happened()

@@ -8,9 +8,16 @@ import Testing
 @testable import ServerSupport
 @testable import TestSupport
 
-/// Addresses that are not one whole server.
+/// The doctor at addresses that are not one ordinary Redis server: load balancers, and services that restrict commands
+/// or scripts. It must name each restriction and its cost, and call the store unfit where two clients could hold one
+/// lock.
+///
+/// The doctor (`dlock doctor`, `diagnose`) returns findings, each with the name of a check, a verdict and perhaps a
+/// remedy. The verdicts are ok, unseen (cannot be checked), warning and unfit (locks do not work), and `problems` lists
+/// the findings that are not ok. The check "trial" takes real locks. A probe is a harmless command that tests one
+/// right.
 @Suite struct RestrictedDiagnosisTests {
-    /// Gives every name the addresses of some servers.
+    /// Resolves every host name to the given addresses.
     private struct FixedResolver: Dialer {
         let base: any Dialer
         let eventLoop: any EventLoop
@@ -107,6 +114,7 @@ import Testing
         }
     }
 
+    /// Some managed services refuse a script without a key, or with keys of several hash slots.
     @Test func `The probes declare a key, and stay in one slot`() async throws {
         try await TestRedisServer.with { server in
             try await RedisProxy.with(server) { proxy in

@@ -6,9 +6,15 @@ import Testing
 @testable import RedisFake
 @testable import RedisLocks
 
-/// What requests cost, on a simulated server.
+/// Bounds on the work that lock requests cause in Redis: commands, bytes, and steps (commands that Lua scripts run).
+/// The cost must not grow with earlier requests, dead waiters, or the size of another program's value.
+///
+/// A `Scenario` runs client processes against fake servers in simulated time. `want` has the process `by` request a
+/// lock ("a" by default) `at` a time, and hold it `for` a time. Each request is a "user", numbered from 0 in the order
+/// of their start. `count` measures by how much a counter grows between two times, and `send` is a command of another
+/// program.
 @Suite(.ownThread) struct CostTests {
-    /// Requests that have ended while the server did not answer are withdrawn when it does.
+    /// Lets requests time out during a stall of the server. The client withdraws (releases) them after the stall.
     ///
     /// - Returns: How many bytes of replies scripts read for the withdrawals, and for a lock that is taken and released
     ///   afterwards.
@@ -28,11 +34,12 @@ import Testing
 
     @Test func `A withdrawal costs the same whatever the number of withdrawals before`() {
         let (few, many) = (outage(of: 40), outage(of: 80))
+        // Twice the requests may cost twice as much. Quadratic growth would cost four times as much.
         #expect(many.withdrawals < few.withdrawals * 3)
         #expect(many.cycle < few.cycle * 3 / 2)
     }
 
-    /// What is done with a name that is a large string.
+    /// What a client does with a lock whose key holds a large string of another program. `ask` does not wait.
     enum Operation: String, CaseIterable {
         case ask, wait, read, takeByForce
     }
@@ -62,7 +69,7 @@ import Testing
         scenario.send(["SET", "a", String(repeating: "x", count: 100_000)], at: .milliseconds(100))
         scenario.want("b", by: 0, at: .milliseconds(200), for: .seconds(12))
         scenario.want(by: 0, at: .seconds(1), waitLimit: .seconds(8))
-        // One of them is that of the client which has set the value.
+        // One connection is that of the program which has set the value. A reconnection would add a third.
         var connections: Set<Int> = []
         for second in 1...10 {
             scenario.at(.seconds(second)) { connections.formUnion(scenario.redis.instances[0].connections.keys) }
@@ -106,12 +113,12 @@ import Testing
         let commands = scenario.count(from: .milliseconds(2_500), to: .milliseconds(4_500)) { scenario.commands(of: 0) }
         let steps = scenario.count(from: .milliseconds(2_500), to: .milliseconds(4_500)) { scenario.redis.work.steps }
         scenario.run()
-        // The other command has the server report the next change.
+        // The second command, `CLIENT CACHING`, has the server report the next change of the lock.
         #expect(commands.value == 2)
         #expect((1...4).contains(steps.value))
     }
 
-    /// Waiters with these leases join a queue, and are served.
+    /// Lets waiters with this lease join a queue and be served. `changes` are text replacements in the Lua scripts.
     ///
     /// - Returns: The grants, all that the keys have held, and the steps of the server for one join and one hand-over.
     private func queue(_ ttl: Duration, changes: [(String, String)]) -> (story: [String], steps: [Int]) {
@@ -142,6 +149,7 @@ import Testing
     @Test(arguments: [Duration.seconds(3), .seconds(30), .seconds(7_200)])
     func `The fast paths for a join and a hand-over behave like the general paths`(_ ttl: Duration) {
         let usual = queue(ttl, changes: [])
+        // These replacements turn the fast paths off.
         let general = queue(
             ttl,
             changes: [("not grace_left and join() or ", ""), ("local head = found", "local head = false and found")]

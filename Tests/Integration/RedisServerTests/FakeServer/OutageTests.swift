@@ -7,7 +7,13 @@ import Testing
 @testable import RedisFake
 @testable import RedisLocks
 
-/// Outages and long leases, on a simulated server.
+/// The Redis client through failovers, stalls, refusals and very long leases. A waiter must get its lock soon after a
+/// passing outage, and an error with the reason if waiting is of no use.
+///
+/// A `Scenario` runs client processes against fake servers in simulated time. `want` has the process `by` request a
+/// lock ("a" by default) `at` a time, and hold it `for` a time. Each request is a "user", numbered from 0 in the order
+/// of their start. `grant(of:)` and `denial(of:)` give the time at which a user got the lock or an error. `troubles`
+/// tells the simulation's checker which faults to expect.
 @Suite(.ownThread) struct OutageTests {
     @Test func `A wait survives a failover after which no replica can confirm the grant for a while`() {
         let scenario = Scenario(processes: 2, lasting: .seconds(20), replicas: 1, troubles: [.requests, .failovers])
@@ -27,7 +33,8 @@ import Testing
         #expect(scenario.grant(of: 1) != nil, "\(scenario.denials)")
     }
 
-    /// User 1 is away from 0.9 s to 1.9 s. The lock passes it at 1 s, and is released again at 3 s.
+    /// User 1 is away from 0.9 s to 1.9 s, so user 2 gets the lock at 1 s, and releases it at 3 s. User 1 must follow
+    /// at once, without the pause in grants that comes after an outage of the server.
     @Test func `A waiter that was cut off alone regains its place without a pause`() throws {
         let scenario = Scenario(processes: 4, lasting: .seconds(10))
         for (number, hold) in [1, 1, 2, 1].enumerated() {
@@ -44,7 +51,8 @@ import Testing
         #expect(try #require(scenario.grant(of: 1)) < .milliseconds(3_500))
     }
 
-    /// User 1 waits for the sentinels to name a new primary.
+    /// The primary stops or freezes at 1 s, and user 1 waits for a new one. The second of the three sentinels names
+    /// that at `agreement`, which makes a majority.
     private func failover(isFrozen: Bool, agreedAt agreement: Duration) -> Scenario {
         let scenario = Scenario(processes: 1, lasting: .seconds(10), topology: .sentinel, troubles: [.failovers])
         scenario.want(by: 0, at: .zero)
@@ -69,7 +77,8 @@ import Testing
             return try #require(scenario.grant(of: 1)) - agreement
         }.sorted()
         #expect(delays[0] > .zero, "one sentinel is no majority")
-        // Some simulated tasks are 40 ms late. A pause between attempts to connect would be up to 250 ms.
+        // Checks the median, since some simulated tasks are 40 ms late. A client that waited for its next attempt to
+        // connect would take up to 250 ms.
         #expect(delays[4] < .milliseconds(50), "\(delays)")
     }
 
@@ -101,7 +110,7 @@ import Testing
             scenario.run()
             return try #require(scenario.denial(of: 1)) - cancellation
         }.sorted()
-        // The removal of its claim is refused, too, and is waited for.
+        // The cluster also refuses to remove the cancelled request, and the caller waits `cleanupTimeout` for that.
         let limit = LockConfiguration().cleanupTimeout + .milliseconds(20)
         #expect(delays[0] >= .zero && delays[4] < limit, "\(delays)")
     }
@@ -114,7 +123,8 @@ import Testing
         scenario.run()
         let tokens = scenario.tokens.map { Int($0 - (scenario.tokens.first ?? 0)) }
         try #require(tokens.count == 5)
-        // Between the third and the second one, another server may have taken over, and been replaced by this one.
+        // Tokens are microseconds. Counting on from the last one would be unsafe: between two grants another server may
+        // have taken over, issued tokens, and been replaced by this one.
         #expect(tokens[1] > 1_900_000 && tokens[2] > 4_900_000)
         #expect(tokens[3] > tokens[2] + 90_000)
         #expect(tokens[4] > tokens[3])

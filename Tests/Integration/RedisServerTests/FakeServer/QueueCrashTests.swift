@@ -8,7 +8,13 @@ import Testing
 @testable import RedisFake
 @testable import RedisLocks
 
-/// Waiters whose clients have crashed, or are cut off, on a simulated server: they count for nothing.
+/// Waiters whose clients have crashed or stopped must not delay the living ones, however long their leases are. Redis
+/// takes a waiter for alive while its client listens (is subscribed to its channel) and sends heartbeats.
+///
+/// A `Scenario` runs client processes against fake servers in simulated time. `want` has the process `by` request a
+/// lock ("a" by default) `at` a time, and hold it `for` a time. Each request is a "user", numbered from 0 in the order
+/// of their start. `grant(of:)` is the time of a user's grant, and `longestScript` counts the commands of the longest
+/// Lua script.
 @Suite(.ownThread) struct QueueCrashTests {
     private static let day = Duration.seconds(86_400)
 
@@ -118,6 +124,7 @@ import Testing
         let scenario = silentCrowd()
         scenario.run()
         #expect(try #require(scenario.grant(of: 9)) < .milliseconds(7_200))
+        // Patches the Lua scripts so that a silent waiter counts as alive for a day. The checker must notice the delay.
         let flawed = silentCrowd(changes: [("math.min(math.max(ttl, 300), 15000)", "86400000")])
         flawed.simulation.run()
         #expect(flawed.simulation.violation?.contains("#9 waits for a, which has had no holder for") == true)

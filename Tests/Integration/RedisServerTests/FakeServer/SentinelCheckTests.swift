@@ -4,7 +4,12 @@ import Testing
 
 @testable import RedisFake
 
-/// How a client polls the sentinels for the current primary, on simulated servers.
+/// A client polls the sentinels for the current primary, so that it also follows a failover whose announcement it has
+/// missed. The polling must stay cheap.
+///
+/// A `Scenario` runs client processes against fake servers in simulated time. `want` has the process `by` request a
+/// lock ("a" by default) `at` a time, and hold it `for` a time. Each request is a "user", numbered from 0 in the order
+/// of their start. `count` measures by how much a value grows between two times.
 @Suite struct SentinelCheckTests {
     @Test func `A primary that the sentinels replace without a message is left within a second`() {
         let scenario = Scenario(processes: 1, lasting: .seconds(8), topology: .sentinel)

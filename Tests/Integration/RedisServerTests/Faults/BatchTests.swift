@@ -7,9 +7,16 @@ import Testing
 @testable import ServerSupport
 @testable import TestSupport
 
-/// Requests that leave together as one script.
+/// Requests that a Redis client makes at the same moment leave as a batch: one call of the script `free`. That script
+/// only takes free exclusive locks and releases locks without waiters. Every other request falls back to its own call
+/// of `acquire` or `release`. A batch must not change any request's result or its place in the queue.
+///
+/// A scene has a real server, a client behind a proxy that injects faults (`service`, `store`), and a second client
+/// (`other`). `proxy.forget()` clears the proxy's record of commands. The fence key of a lock has its last fencing
+/// token.
 @Suite struct BatchTests {
-    /// How many keys each call of a script had.
+    /// How many keys each call of a script had. `free` has three for each lock that it takes, and one for each that it
+    /// releases. `acquire` has four.
     private static func keyCounts(_ script: Script, in scene: RedisScene) -> [String] {
         scene.proxy.commands.filter { $0.runs(script) }.map { $0.text(2) }
     }
@@ -38,6 +45,8 @@ import Testing
             #expect(try await !BatchedRequests.isGranted(attempts[3]))
             await expectError("storeFailed", saying: "WRONGTYPE") { try await attempts[2].value }
             try await scene.waitFor(.acquire, times: 5)
+            // The batch has the five exclusive requests. The three that it cannot grant, the reader and the permit each
+            // call `acquire`.
             #expect(Self.keyCounts(.free, in: scene) == ["15"])
             #expect(Self.keyCounts(.acquire, in: scene) == ["4", "4", "4", "4", "4"])
             await obstacle.release()
@@ -192,6 +201,7 @@ import Testing
             let (obstacle, first) = (try await lock.acquire(), try await lock.queue())
             let queue = "{\(RedisScene.name)}:dlock:queue"
             let owner = try #require(try await scene.server.command(["ZRANGE", queue, "0", "0"]).items.first?.text)
+            // A waiter's place is its time of arrival in microseconds. This one lies far in the future.
             try await scene.server.must("ZADD", queue, "8000000000000000", owner)
             let requests = try (0..<2).map { _ in try BatchedRequests.request(RedisScene.name) }
             let attempts = await BatchedRequests.send(requests, to: scene.store)

@@ -2,7 +2,8 @@ import Testing
 
 @testable import ServerSupport
 
-/// The shared scenario on the other servers.
+/// Two clients contend for a lock while a proxy breaks the network at random. All stores share this scenario; here it
+/// runs on Redis 6, Redis 8 and Valkey 9, besides the installed Redis. The scenario needs a lease of about a second.
 @Suite(.timeLimit(.minutes(10))) struct BrokenNetworkTests {
     @Test(arguments: zip([ServerKind.redis6, .redis8, .valkey9], [1, 2, 3] as [UInt64]))
     func `On a broken network Redis holders exclude each other, tokens grow, and no key is left`(

@@ -5,6 +5,11 @@ import Testing
 @testable import RedisLocks
 @testable import ServerSupport
 
+/// A cancelled acquire must end without waiting for the Redis server, and leave the lock usable.
+///
+/// `scene.cancel` starts its body, has a proxy hold the matching command or its reply (`moment`), and cancels the body
+/// then. `expectHealthy` checks that two clients can take the lock in turn, with growing tokens, and that nothing is
+/// left in the server.
 @Suite struct CancellationTests {
     @Test(arguments: RequestMoment.allCases, ["CLIENT", "SUBSCRIBE", "PUBLISH"])
     func `A request that is cancelled during the Redis handshake leaves nothing behind`(
@@ -17,6 +22,8 @@ import Testing
         }
     }
 
+    /// Without a `LockService`, the caller has to release the cancelled request itself. `isTaken` makes the request
+    /// queue behind another holder.
     @Test(arguments: RequestMoment.allCases, [true, false])
     func `A direct acquire on the Redis store ends at once when it is cancelled`(
         _ moment: RequestMoment,

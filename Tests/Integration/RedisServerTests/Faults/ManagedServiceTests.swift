@@ -6,7 +6,12 @@ import Testing
 @testable import ServerSupport
 @testable import TestSupport
 
-/// One address that is not one whole server.
+/// The Redis store on managed services, whose one address may hide shards, replicas or restricted commands. The client
+/// must work around a restriction where it can, and otherwise name it in the error.
+///
+/// A proxy applies the restrictions of a `ServiceProfile` to an ordinary server. With `shards`, all keys of a script
+/// must be in one hash slot. With `declaredKeys`, a script cannot publish outside the slot of its keys. A scene has two
+/// stores, and `take` and `queue` acquire or wait `on` one of them.
 @Suite struct ManagedServiceTests {
     private static let names = (0..<8).map { "job-\($0)" }
 
@@ -46,6 +51,7 @@ import Testing
                     requests.map { RenewalRequest(claim: $0.claim, ttl: $0.ttl) }
                 )
                 #expect(renewals.allSatisfy { if case .confirmed = $0 { true } else { false } }, "\(renewals)")
+                // Only the very first renewal has mixed hash slots.
                 #expect(proxy.commands.count { Set($0.scriptKeys?.map(HashSlot.of) ?? []).count > 1 } == 1)
             }
             await expectError("unsupported", saying: "hash tag") {
@@ -61,6 +67,7 @@ import Testing
             for attempt in await BatchedRequests.send(requests, to: scene.stores[0]) {
                 #expect(try await BatchedRequests.isGranted(attempt))
             }
+            // A single request has four keys, so a batch was tried.
             #expect(proxy.commands.contains { $0.scriptKeys?.count ?? 0 > 4 })
             #expect(try await scene.stores[1].list().count == Self.names.count + 1)
         }
@@ -80,6 +87,7 @@ import Testing
                 proxy.forget()
                 #expect(try await scene.stores[0].release(holder.claim) == .removed)
                 let published = proxy.commands.filter { $0.name == "PUBLISH" }.map { $0.text(2) }
+                // The releasing client itself sends the message `first`, which wakes a waiter.
                 #expect(published == readers.map { "first \($0.claim.owner)" })
                 for wait in waits { _ = try await wait.value }
                 for reader in readers { _ = try await scene.stores[1].release(reader.claim) }
@@ -143,6 +151,7 @@ import Testing
     @Test func `A prefix with the signs of a pattern lists its own locks only`() async throws {
         try await TestRedisServer.with { server in
             try await server.must("SET", "ab:foreign", "x")
+            // The prefix is `[a]*\:`, whose characters are special in a pattern of SCAN.
             let store = try RedisStore(server.url + "?prefix=%5Ba%5D*%5C:")
             try await closing(LockService.quiet(store)) { client in
                 let lease = try await client.acquire("job", ttl: .seconds(600))

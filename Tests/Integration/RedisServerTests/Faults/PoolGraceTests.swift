@@ -5,8 +5,10 @@ import Testing
 
 @testable import ServerSupport
 
-/// A pool during the restart grace, in which a restarted Redis server grants nothing.
+/// A pool (named resources, such as GPUs) during the restart grace, in which a restarted Redis server grants nothing. A
+/// refusal must name the grace as its cause, so that the user does not search for holders or waiters that do not exist.
 @Suite struct PoolGraceTests {
+    /// Expects that the grace is reported as the only holder, with no waiter ahead.
     private func expectOnlyGrace(_ contention: Contention?, at place: SourceLocation = #_sourceLocation) {
         let isGrace = contention?.holders.map { $0.description.hasPrefix("the restart grace") }
         #expect(isGrace == [true], sourceLocation: place)
@@ -33,7 +35,7 @@ import Testing
                 expectOnlyGrace(progress.withLock { $0 })
                 expectOnlyGrace(last)
 
-                // Behind this waiter a request tries no resource.
+                // A request behind a waiter tries no resource itself, and must still learn of the grace.
                 let waiter = Task { try await pool.acquire(count: 2, .unlimited) }
                 defer { waiter.cancel() }
                 try await waitUntil("the waiter") { try await server.waiterCount("gpu:pool") == 1 }

@@ -6,7 +6,12 @@ import Testing
 @testable import ServerSupport
 @testable import TestSupport
 
-/// A token is the server's time of its grant, so these tests need no clock of their own.
+/// The option `restart-grace`. A restarted Redis server may have forgotten locks whose holders still work, so it must
+/// grant nothing for the grace, and no lease may be longer than the grace.
+///
+/// The mark is the key that records when a grace began; if it is missing, the server may have lost its data. A token is
+/// the server's time of its grant in microseconds, so these tests need no clock of their own. `unguarded` clients lack
+/// the option. A detached lease has no process, and a step is work that runs under one.
 @Suite struct RestartGraceTests {
     private static let grace = Duration.seconds(4)
     private static let mark = "{dlock-restart}:dlock:note"
@@ -19,6 +24,7 @@ import Testing
         return LockService(store, configuration: configuration)
     }
 
+    /// Expects that the token was issued at least one grace after the server time `time`.
     private func expectGrace(between time: Int64, and token: FencingToken, at place: SourceLocation = #_sourceLocation)
     {
         #expect(.microseconds(Int64(token.rawValue) - time) >= Self.grace, sourceLocation: place)
@@ -128,6 +134,7 @@ import Testing
                 #expect(try await isGranted(withClockAhead: 3_700))
                 #expect(try await isGranted(withClockAhead: 86_400), "the clock passes the start again")
 
+                // Version 0.4.0 reads the first 16 bytes of the mark as a number.
                 let readByVersion040 = try await server.command(["GETRANGE", Self.mark, "0", "15"])
                 #expect(readByVersion040.text.flatMap { Int64($0) } != nil)
 
@@ -142,6 +149,7 @@ import Testing
         }
     }
 
+    /// What the writer does after its upgrade. Each must reveal the loss.
     enum WriterStep: CaseIterable {
         case hold, downgrade, detach
     }
@@ -150,6 +158,8 @@ import Testing
     func `A writer loses its lock if the server has lost its upgrade`(_ nextStep: WriterStep) async throws {
         try await TestRedisServer.withClients(1, freeing: []) { server, clients in
             let lease = try await clients[0].readWriteLock("table").read.acquire()
+            // Saves the reader's keys, and puts them back after the upgrade, as a server would that has lost that
+            // write.
             let keys = ["2", "table", "{table}:dlock:clients"]
             let save = "for _, key in ipairs(KEYS) do redis.call('COPY', key, 'old:' .. key) end return 1"
             let restore = "for _, key in ipairs(KEYS) do redis.call('RENAME', 'old:' .. key, key) end return 1"
@@ -217,6 +227,7 @@ import Testing
         }
     }
 
+    /// A cluster has a mark for each hash slot.
     @Test func `In a cluster one request starts the grace of all slots`() async throws {
         try await TestRedisCluster.with { cluster in
             try await closing(try client(cluster.url)) { client in

@@ -6,7 +6,13 @@ import Testing
 @testable import ServerSupport
 @testable import TestSupport
 
-/// Readers and permits that leave together as one script.
+/// Requests for readers or permits of one Redis lock that are made at the same moment leave as a batch: one call of the
+/// script `share`. It works only while nobody waits, and leaves all else to the scripts `acquire` and `release`. A
+/// batch must respect the number of permits and the order of the queue.
+///
+/// A scene has a real server, a client behind a proxy that injects faults (`service`, `store`), and a second client
+/// (`other`). `proxy.forget()` clears the proxy's record of commands. The lock's key is a sorted set of its holders'
+/// owner IDs, scored by their expiry. Its fence key has the last token.
 @Suite struct SharedBatchTests {
     private func with(_ kind: ServerKind = .system, _ body: (RedisScene) async throws -> Void)
         async throws
@@ -124,6 +130,7 @@ import Testing
         _ action: ProxyRule<ProxiedRedis>.Action
     ) async throws {
         try await with { scene in
+            // EVALSHA, the hash, the number of keys, four keys, and four arguments for each of the three requests.
             let hasAllThree: RedisScene.Match = { $0.runs(.share) && $0.words.count == 19 }
             let rule = scene.proxy.when(action, hasAllThree)
             let permit = try scene.service.semaphore(RedisScene.name, permits: 3).permit
@@ -181,6 +188,8 @@ import Testing
             let owners = ["a", "b", "c"].map { String(repeating: $0, count: 32) }
             try await scene.server.must("ZADD", "table", "1", owners[0], "9000000000000", owners[1])
             let keys = ["table"] + ["fence", "queue", "clients"].map { "{table}:dlock:\($0)" }
+            // The first argument releases the live reader. The other four acquire for a new one, in the mode "s"
+            // (shared).
             let requests = [owners[1], "s", "60000", owners[2], "0 \(owners[2]) - - -"]
             let reply = try await scene.server.command(["EVAL", Script.share.source, "4"] + keys + requests)
             #expect(reply.items.count == 2, "\(reply)")

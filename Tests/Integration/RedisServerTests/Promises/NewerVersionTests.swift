@@ -6,10 +6,14 @@ import Testing
 @testable import ServerSupport
 @testable import TestSupport
 
-/// What a newer version writes in a form that this one does not know: nothing of it is taken for free, or for another
-/// program's.
+/// A newer version may write states and modes to Redis that this one does not know. Such a lock must never count as
+/// free, or as another program's: it is held, and its label advises an upgrade.
+///
+/// The tests write the entries by hand. "loans" is an invented state, in the place of "dlock", and "w4" an invented
+/// mode.
 @Suite struct NewerVersionTests {
     private static let owner = "0123456789abcdef0123456789abcdef"
+    /// The end of an entry: the time of the request, the client's ID, its pid, host and label.
     private static let client = "1700000000000000 \(owner) 4711 web-3 label"
     private static let newer = Holder(
         host: "web-3",
@@ -58,6 +62,7 @@ import Testing
             try await server.command(["ZADD", "{b}:dlock:queue", "1700000000000000", Self.owner])
             let beat = ["beat:\(Self.owner)", "9000000000000000"]
             try await server.command(["HSET", "{b}:dlock:clients", Self.owner, "w4 30000 1f \(Self.client)"] + beat)
+            // A waiter counts only while its client is subscribed.
             let listener = try await server.connect()
             try await listener.command(["SUBSCRIBE", "dlock:\(Self.owner)"])
             #expect(try await service.status(of: "b").waiters.map(\.holder) == [Self.newer])

@@ -7,7 +7,11 @@ import Testing
 @testable import ServerSupport
 @testable import TestSupport
 
-/// How the names are found that are in use, among the keys of other programs.
+/// `list` on a Redis server that also has the keys of other programs. It must find every lock in use, and must not
+/// fetch foreign values or disturb their eviction order.
+///
+/// A lock is normally found by its fence, the key beside it that has its last token. A lock of an older version can
+/// outlive its fence. Only an occasional thorough scan finds such a lock, with the script `sift`.
 @Suite struct ListTests {
     private static let fence = "{\(RedisScene.name)}:dlock:fence"
 
@@ -25,6 +29,7 @@ import Testing
             #expect(try await names(store) == [RedisScene.name])
             let statistics = try #require(try await server.command(["INFO", "stats"]).text)
             let hits = try #require(statistics.split(separator: "keyspace_hits:").last?.prefix { $0.isNumber })
+            // Reading the 100 cache keys would cause at least 100 hits.
             #expect(try #require(Int(hits)) < 50)
             _ = try await store.release(request.claim)
         }

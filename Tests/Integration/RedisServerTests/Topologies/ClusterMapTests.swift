@@ -6,7 +6,10 @@ import Testing
 @testable import ServerSupport
 @testable import TestSupport
 
-/// Slot maps that are wrong, and slots that move.
+/// The Redis Cluster client with slot maps that are wrong, and slots that move. The slot map says which node serves the
+/// hash slot of a key. The client must find the right node where it can, and otherwise say what is wrong.
+///
+/// `expectFree` and `waitForTurn` take a lock and release it; the second one retries until that works.
 @Suite struct ClusterMapTests {
     private static let ttl = Duration.seconds(600)
 
@@ -34,6 +37,7 @@ import Testing
             let primary = try await cluster.primary(of: "job")
             try await RedisProxy.with(primary) { seed in
                 let port = primary.port
+                // Rewrites the primary's port in the slot map to 1, a dead address.
                 let stale: RedisProxyRule.Action = .changeReply { frame in
                     let text = String(decoding: frame.bytes, as: UTF8.self).replacing(":\(port)\r\n", with: ":1\r\n")
                     return RESPStream.Frame(value: frame.value, bytes: Array(text.utf8))
@@ -99,7 +103,9 @@ import Testing
         }
     }
 
-    /// Each of these empties a key and uses it again, and all four keys are still on the node.
+    /// Each operation deletes one of the lock's four keys, and uses it again. While the slot migrates, Redis refuses a
+    /// missing key, so the script would fail after its first writes. It must be refused as a whole (TRYAGAIN) instead,
+    /// and succeed after the move.
     @Test(arguments: ["release", "force", "downgrade"])
     func `No script stops halfway in a slot that moves`(_ operation: String) async throws {
         try await TestRedisCluster.withPrimaries(2) { cluster in

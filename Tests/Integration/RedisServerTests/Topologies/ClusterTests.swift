@@ -7,7 +7,12 @@ import Testing
 @testable import ServerSupport
 @testable import TestSupport
 
-/// The Redis store on a real Redis Cluster, through slot migrations and failovers.
+/// The Redis store on a real Redis Cluster, through slot migrations and failovers. Leases and the order of waiters must
+/// follow a lock to its new node, tokens must grow, and a lease that a node has lost must be reported.
+///
+/// Names with the same `{tag}` share a hash slot. The closure of `migrate` runs while the slot is half moved. A
+/// `ServingLine` is a row of numbered waiters that records the order of their grants. `waitForTurn` takes a lock and
+/// releases it, and `waitFor` waits until a client uses the given node.
 @Suite struct ClusterTests {
     private static let ttl = longLease
     private static let names = (0..<20).map { "job-\($0)" }
@@ -111,7 +116,8 @@ import Testing
                 }
                 try await target.waitForClients(3)
                 try await clients[0].waitFor(target, of: "job", waiters: 4)
-                // The waiters have the nonces of the former node.
+                // The waiters' entries still have the nonces from the former node. A grant message is valid only with
+                // the nonce that its waiter expects.
                 #expect(await lease.release() == .released)
                 let turns = try await line.finish()
                 #expect(turns.map(\.number) == Array(0..<4))
@@ -219,6 +225,8 @@ import Testing
                     batch.letGo()
                     for attempt in attempts { #expect(try await BatchedRequests.isGranted(attempt)) }
                     #expect(
+                        // Key counts: one batch for the three names of the slot, with three keys each, and one call for
+                        // the neighbor.
                         proxy.commands.filter { $0.runs(.free) || $0.runs(.acquire) }.map { $0.text(2) } == ["9", "4"]
                     )
                     #expect(try await target.command(["EXISTS", "{job}:a", "{job}:b", "{job}:c"]).number == 3)
@@ -228,6 +236,8 @@ import Testing
         }
     }
 
+    /// A token (`number`) must be at least the server's time. Counting on from a stored last token could give one that
+    /// is too low.
     @Test func `A stale last token of another name on the same cluster node yields to the server's clock`() async throws
     {
         try await TestRedisCluster.with { cluster in
@@ -237,7 +247,7 @@ import Testing
                 for name in Self.names where try await cluster.primary(of: name) === node { neighbor = name }
                 let name = try #require(neighbor)
                 let first = try await clients[0].acquire("job", ttl: Self.ttl)
-                // What a replica that lagged knew of the name.
+                // Imitates a slot that has brought along the stale last token of a lagging replica.
                 try await node.must("SET", "{\(name)}:dlock:fence", "\(first.number + 1)")
                 let time = try await node.time()
                 #expect(try await clients[0].acquire(name, ttl: Self.ttl).number >= time)
@@ -254,14 +264,14 @@ import Testing
                 let owner = try #require(
                     try await source.command(["ZRANGE", "{job}:dlock:queue", "0", "0"]).items[0].text
                 )
-                // MODE TTL NONCE ASKED CLIENT …
+                // The words of a waiter's entry are MODE TTL NONCE ASKED CLIENT …
                 let entry = try #require(try await source.command(["HGET", "{job}:dlock:clients", owner]).text)
                 let words = entry.split(separator: " ")
                 try await cluster.migrate("job", to: target)
                 try await clients[1].waitFor(target, of: "job", waiters: 1)
                 let message = "granted \(owner) \(lease.number) \(words[2])"
                 #expect(try await target.command(["PUBLISH", "dlock:\(words[4])", message]) == .integer(1))
-                // The answer comes behind the message.
+                // The reply to this request follows the message, so the client has seen the message by then.
                 try await clients[1].waitFor(target, of: "job")
                 await lease.release()
                 try await waiter.turn(after: lease)

@@ -8,6 +8,10 @@ import Testing
 @testable import ServerSupport
 @testable import TestSupport
 
+/// In a planned Sentinel failover the former primary still accepts writes, which the new one never gets. A closing
+/// client must repeat its releases at the new primary, or the locks would stay held until they expire.
+///
+/// `FailoverTimes` bounds that wait: `answer` for a sentinel's reply, and `repetition` for the releases.
 @Suite struct PlannedFailoverTests {
     @Test func `A client that closes during a planned failover repeats its release at the new primary`() async throws {
         try await TestSentinels.with { group in
@@ -44,6 +48,7 @@ import Testing
                 let connection = try #require(store.calls.router.target(for: 0)?.client.current)
                 await store.close()
                 let times = FailoverTimes(requestTimeout: .seconds(5), roundTrip: connection.roundTrip)
+                // A twentieth of the timeout and two round trips; a fifth of it and eight round trips.
                 #expect(times.answer == .milliseconds(850))
                 #expect(times.repetition == .milliseconds(3_400))
             }

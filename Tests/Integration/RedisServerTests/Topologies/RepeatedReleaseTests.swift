@@ -6,8 +6,10 @@ import Testing
 @testable import ServerSupport
 @testable import TestSupport
 
-/// Releases that have reached only a former primary.
+/// A release that reaches only a former Redis primary is lost in the failover. The client must repeat it at the new
+/// primary, or the lock would stay held there until its lease ends.
 @Suite struct RepeatedReleaseTests {
+    /// So long that no expiry can pass for a release.
     private static let ttl = Duration.seconds(600)
 
     @Test func `Releases that reached only the former primary are repeated at the new one, and held locks stay`()

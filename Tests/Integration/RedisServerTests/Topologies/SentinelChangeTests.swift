@@ -6,7 +6,12 @@ import Testing
 @testable import ServerSupport
 @testable import TestSupport
 
-/// Sentinels as operators set them up and change them.
+/// The Redis Sentinel client with the setups and changes that operators make. It must use the primary on which a
+/// majority of the sentinels agrees, and count each sentinel once.
+///
+/// `withSentinels` starts a sentinel for each list of configuration lines. `repoint` has one monitor another server,
+/// without a failover; that server lacks the lock, so a lost lease shows that the client has followed. `waitForTurn`
+/// takes a lock and releases it.
 @Suite struct SentinelChangeTests {
     /// No lease ends within a test.
     private static let ttl = longLease
@@ -26,6 +31,7 @@ import Testing
     func `A holder leaves a living primary when an operator repoints the sentinels`(hasAllRights: Bool) async throws {
         try await withTwoServers { old, new in
             try await TestRedisServer.withSentinels(Array(repeating: [old.monitorLine], count: 3)) { sentinels in
+                // Without the right to the channel `+monitor`, the client learns of the change only by polling.
                 for sentinel in sentinels where !hasAllRights {
                     try await sentinel.must(
                         "ACL",
@@ -80,6 +86,7 @@ import Testing
                     try await sentinel.must("ACL", "SETUSER", "default", "-sentinel|myid")
                 }
                 let ports = sentinels.map(\.port)
+                // The balancer leads to the same sentinel three times, which must count as one vote.
                 try await RedisProxy.with(ports: [ports[0], ports[0], ports[0], ports[1], ports[2]]) { balancer in
                     try await withClient([balancer.address]) {
                         try await $0.lock("job").waitForTurn()

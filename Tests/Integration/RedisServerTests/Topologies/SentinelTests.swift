@@ -6,6 +6,12 @@ import Testing
 @testable import ServerSupport
 @testable import TestSupport
 
+/// The Redis store with real sentinels. A client must follow the primary on which a majority of them agrees, and leases
+/// and the order of waiters must survive a failover.
+///
+/// A `ServingLine` is a row of numbered waiters that records the order of their grants. `proxies.before(server)` is the
+/// proxy in front of a server, which can `stall`, `cut` or `flow` again. `warmUp` and `waitForTurn` take a lock and
+/// release it.
 @Suite struct SentinelTests {
     private static let ttl = Duration.seconds(120)
 
@@ -20,10 +26,12 @@ import Testing
                 let line = ServingLine("job", timeout: .seconds(200))
                 for number in 0..<4 { try await line.join(clients[1 + number % 2], number, ttl: Self.ttl) }
                 let second = try await group.forceFailover()
-                // Without a request of theirs. The sentinels would end these connections only some seconds later.
+                // The clients move without a request of their own. The sentinels would end their old connections only
+                // some seconds later.
                 try await second.waitForClients(3)
                 #expect(try await clients[0].status(of: "job").server == second.address)
-                // The sentinels need not wait until they are sure that the former primary stays one.
+                // Demotes the former primary at once, which the sentinels would do only after a delay. Priority 0 for
+                // the other replica then makes the next failover return to `first`.
                 try await first.follow(second.port)
                 try await group.settle()
                 for other in try await group.replicas(of: second) where other !== first {
@@ -53,13 +61,13 @@ import Testing
                 try await closing(all: urls.map { LockService.quiet(try proxies.store($0)) }) { clients in
                     for client in clients { try await client.warmUp() }
                     for sentinel in group.sentinels { try proxies.before(sentinel).stall() }
-                    // The sentinels must not make a replica of it.
+                    // Keeps the sentinels from turning the stale primary into a replica.
                     try await stale.must("ACL", "SETUSER", "default", "-slaveof", "-replicaof", "-client|kill")
                     let fresh = try await group.forceFailover()
                     try await waitUntil("a primary without replicas") {
                         try await stale.info("connected_slaves") == "0"
                     }
-                    // This is the window.
+                    // Without `replicas=1`, the stale primary grants a lock that the new one does not know.
                     let doomed = try await clients[0].acquire("job", ttl: longLease)
                     #expect(try await fresh.command(["EXISTS", "job"]) == .integer(0))
                     await expectError("storeFailed", saying: "0 of 1 required replicas") {
@@ -137,7 +145,7 @@ import Testing
             try await withCleanup({ try await sentinel.kill() }) {
                 let plain =
                     "rediss+sentinel://:second@localhost:\(try #require(sentinel.tlsPort))/main/3?\(others.query)"
-                // A wait without a limit: it ends only since the certificate cannot get better.
+                // This wait has no limit. It must end because retrying cannot cure an untrusted certificate.
                 _ = try await closing(LockService.quiet(try RedisStore(plain + "&connect-wait=2m"))) { client in
                     let text = await expectError("unreachable", saying: "certificate") {
                         try await client.lock("job").acquire()

@@ -3,8 +3,10 @@ import Testing
 
 @testable import ServerSupport
 
-/// The commands of `dlock`, as a script uses them.
+/// The commands of `dlock` must work with Redis Sentinel and Cluster, and name the server that has a lock.
 @Suite struct TopologyCommandTests {
+    /// Takes the path of `dlock`, the store's URL, and the address of the lock's primary. Prints "finished" only if
+    /// every command succeeds. Exit code 75 means a busy lock.
     private static let script = """
         set -ex
         dlock=$1; export DLOCK_STORE=$2

@@ -6,16 +6,24 @@ import Testing
 @testable import ServerSupport
 @testable import TestSupport
 
+/// The doctor with real Redis sentinels and clusters. It must check each server, find what would prevent a failover,
+/// and give remedies that work.
+///
+/// The doctor (`dlock doctor`, `diagnose`) returns findings, each with the name of a check, a verdict and perhaps a
+/// remedy. The verdicts are ok, unseen (cannot be checked), warning and unfit (locks do not work), and `problems` lists
+/// the findings that are not ok. The check "trial" takes real locks.
 @Suite struct TopologyDiagnosisTests {
     /// Longer than a failover of the test's servers.
     private static let ttl = Duration.seconds(120)
+    /// URL options by which one replica has to confirm each grant.
     private static let confirmed = "&replicas=1&replica-timeout=30s"
 
     private func diagnose(_ url: String, _ options: String = "", ttl: Duration = ttl) async throws -> [Finding] {
         try await StoreKind.redis.diagnose(url + TestRedisServer.longTimeouts + options, ttl: ttl)
     }
 
-    /// Servers on a busy machine may doubt each other for a moment.
+    /// Repeats the diagnosis until it has only the given problems and the warning about persistence, since servers on a
+    /// busy machine may briefly suspect each other. Then expects that the doctor has left no key.
     private func waitUntilFit(_ servers: any TestTopology, except problems: Set<String> = []) async throws -> [Finding]
     {
         var findings: [Finding] = []
@@ -50,6 +58,7 @@ import Testing
             }
             try await group.servers[0].must("CONFIG", "SET", "min-replicas-to-write", "1")
             try await diagnose(group.url).expect(.ok, "min-replicas")
+            // A sentinel that was frozen for over 2 s distrusts its timing, and enters TILT mode.
             try await group.sentinels[2].pause()
             try await Task.sleep(for: .seconds(2.5))
             group.sentinels[2].resume()
@@ -112,6 +121,7 @@ import Testing
             )
 
             try await tell(group.servers, "ACL SETUSER watcher on >secret ~* &* +@all")
+            // Sentinels that may not PING take the servers for down, until they get a user of their own.
             try await tell(group.servers, "ACL SETUSER default -ping")
             try await group.setDownAfter(milliseconds: 100)
             _ = try await warning("failover", "no replica can be used", at: group.url)
@@ -137,7 +147,7 @@ import Testing
         }
     }
 
-    /// A replica that must not take over, and one that is known by a name.
+    /// Checks the findings for a replica that is barred from taking over, and for one that announces a host name.
     private func checkReplicas(of cluster: TestRedisCluster) async throws {
         let replica = cluster.servers[3]
         try await replica.must("CONFIG", "SET", "cluster-replica-no-failover", "yes")

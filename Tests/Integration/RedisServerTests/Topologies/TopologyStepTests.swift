@@ -3,9 +3,12 @@ import Testing
 
 @testable import ServerSupport
 
-/// Sentinels and a cluster whose parts fail in the middle of a step.
+/// Redis Sentinel and Cluster with a server that fails in the middle of a step: an acquire, a renewal, a hand-over or a
+/// release. `TopologyStep.play` injects the fault, and checks that two clients still get the lock in turn.
 @Suite struct TopologyStepTests {
-    /// The primary is killed once at a step of each kind; `scripts/chaos grid` has all faults of all parts.
+    /// By default the primary is killed once for each step and topology. The cases alternate between Redis and Valkey,
+    /// and between a fault before and after the server has carried the request out. `scripts/chaos grid` sets
+    /// `DLOCK_GRID_SERVER` to run every fault of every server.
     private static var steps: [TopologyStep] {
         if let kind = ProcessInfo.processInfo.environment["DLOCK_GRID_SERVER"].flatMap(ServerKind.init) {
             return TopologyStep.grid(on: kind)

@@ -6,16 +6,31 @@ import Testing
 
 @testable import KubernetesFake
 
+/// Simulations of the Kubernetes store in which the first waiters of a queue are dead. They must be removed together,
+/// and not by one timeout each, while live waiters keep their order, as their tokens show.
+///
+/// A release offers the lock to the first waiter, which has 3 s to accept. A live client that finds the offer expired
+/// makes a roll call: it cuts the lifetimes of the waiters ahead to 6 s. The live ones answer with a heartbeat, and the
+/// dead ones expire.
+///
+/// `simulation.at(time, n)` acts in process n, and `after` acts outside the processes; both count from the start.
+/// `storm` is the length of the active phase. `violation` is the first broken guarantee that the simulation's checker
+/// has found, such as two exclusive holders. `want` requests a lock, and holds it `for` a time. `users` has one entry
+/// for each request. The name in `troubles` injects no fault: it only turns off the checks that assume a run without
+/// faults.
 @Suite(.ownThread) struct DeadWaiterTests {
+    /// One seed, or 50 in a long run (`DLOCK_SEEDS`).
     private static let seeds: Range<UInt64> = SimulationSeeds.areMany ? 0..<50 : 3..<4
+    /// When process 0 releases the lock, which it takes at time zero.
     private static let release = Duration.seconds(50)
 
-    /// Process 0 holds the lock. The dead clients have five waiters each, and are killed just before the release.
+    /// Process 0 holds the lock. The next `dead` processes queue five waiters each, and are killed just before the
+    /// release. The `live` processes queue one waiter each, behind those.
     private func queue(dead: Int, live: Int, seed: UInt64) -> KubernetesSimulation {
         var conditions = KubernetesConditions(storm: .seconds(100))
         conditions.processes = 1 + dead + live
         conditions.troubles = ["dead waiters"]
-        // Every fourth seed would change the modes.
+        // Users change their lock modes if `seed % 4 == 2`. A multiple of 4 avoids that.
         let simulation = KubernetesSimulation(script: conditions, seed: seed * 4)
         simulation.at(.zero, 0) { $0.want("a", waitLimit: nil, for: Self.release) }
         for number in 1...dead {
@@ -33,7 +48,8 @@ import Testing
         return simulation
     }
 
-    /// The bound is one offer, one heartbeat interval and one roll call.
+    /// The dead waiters may cost one offer, one heartbeat interval (until a live client notices) and one roll call. The
+    /// deadline allows 10 s and a second for each client. An offer for each dead waiter would take 60 s or more.
     @Test(arguments: [(dead: 4, live: 1), (dead: 6, live: 6)])
     func `Dead waiters are removed together, and live ones keep their order`(clients: (dead: Int, live: Int)) {
         for seed in Self.seeds {
@@ -49,6 +65,8 @@ import Testing
         }
     }
 
+    /// Process 0 tries the lock four times a second after its release, so it finds the expired offer without waiting
+    /// for a heartbeat. The deadline is therefore shorter than in the test above.
     @Test func `A client that only tries the lock removes dead waiters, but no live one`() {
         for seed in Self.seeds {
             let simulation = queue(dead: 6, live: 6, seed: seed)

@@ -6,11 +6,19 @@ import Testing
 
 @testable import KubernetesFake
 
-/// Holders in separate processes, behind a webhook that begins to hang before their first renewals.
+/// Simulations of the Kubernetes store in which an admission webhook makes each write slow, from before the first
+/// renewals on. All holders of a lock renew the same Lease object, so their writes conflict. They must take turns, so
+/// that no live holder loses its lease.
+///
+/// `simulation.at(time, n)` acts in process n, and `after` acts outside the processes; both count from the start.
+/// `storm` is the length of the active phase. `violation` is the first broken guarantee that the simulation's checker
+/// has found, such as two exclusive holders. The name in `troubles` injects no fault: it only turns off the checks that
+/// assume a run without faults.
 @Suite(.ownThread) struct HolderTurnTests {
     private static let seeds: Range<UInt64> = SimulationSeeds.areMany ? 0..<20 : 0..<1
 
-    /// Each holds for three leases. The first `dead` ones are killed when the webhook begins.
+    /// Each holder has its own process, and holds for three times `ttl`. The first `dead` ones are killed when the
+    /// webhook begins. All others must complete their holds.
     private func expectNoLoss(
         _ kind: ScriptedHolds.Kind,
         holders: Int,
@@ -51,6 +59,8 @@ import Testing
         expectNoLoss(.permit, holders: 4, dead: dead, FakeCluster.Webhook(delay: .seconds(3)))
     }
 
+    /// docs/stores/kubernetes.md gives this rule for the lease, from the time of a write and the number of holders. A
+    /// mutating webhook is called twice in a conflict.
     @Test func `The documented lease is enough behind a mutating webhook`() {
         let webhook = FakeCluster.Webhook(delay: .seconds(2), isMutating: true)
         expectNoLoss(.permit, holders: 6, ttl: webhook.delay * (6 + 4 * 6), webhook)

@@ -5,7 +5,10 @@ import Testing
 
 @testable import KubernetesFake
 
-/// Simulations are worth something only if mistakes are found.
+/// Tests the simulation itself: a run without violations means something only if the checker can find real bugs.
+///
+/// A flaw is a deliberate bug in the client, such as an update that names no version. For each flaw, one of the first
+/// 1,000 seeds must give a run that breaks a guarantee of the lock.
 @Suite(.serialized, .ownThread) struct KubernetesFlawTests {
     @Test(arguments: KubernetesFlaw.allCases)
     func `The checker finds each flaw that is injected into the Kubernetes client`(_ flaw: KubernetesFlaw) async throws

@@ -7,7 +7,14 @@ import Testing
 @testable import KubernetesFake
 @testable import KubernetesLocks
 
-/// Behind a webhook that takes 3 s, with the default lease and timeout.
+/// Simulations of the Kubernetes store behind an admission webhook that delays each write by 3 s, with the default
+/// lease (30 s) and timeout. Waiters write to the same Lease object as the holder (the leader), and their writes must
+/// not make it miss its renewal. A mutating webhook is called twice in a conflict.
+///
+/// `simulation.at(time, n)` acts in process n, and `after` acts outside the processes; both count from the start.
+/// `storm` is the length of the active phase. `violation` is the first broken guarantee that the simulation's checker
+/// has found, such as two exclusive holders. `want` requests a lock, and holds it `for` a time. The name in `troubles`
+/// injects no fault: it only turns off the checks that assume a run without faults.
 @Suite(.ownThread) struct SlowWriteTests {
     private static let seeds: Range<UInt64> = SimulationSeeds.areMany ? 0..<100 : 0..<1
 
@@ -20,7 +27,7 @@ import Testing
 
     /// Process 0 leads for the whole storm. The webhook begins to hang after 20 s.
     private func election(_ conditions: KubernetesConditions, seed: UInt64) -> KubernetesSimulation {
-        // Every fourth seed would change the leader's mode.
+        // Users change their lock modes if `seed % 4 == 2`. A multiple of 4 avoids that.
         let simulation = KubernetesSimulation(script: conditions, seed: seed * 4)
         simulation.cluster.webhook = nil
         simulation.after(.seconds(20)) { simulation.cluster.webhook = conditions.webhook }
@@ -58,12 +65,13 @@ import Testing
         }
     }
 
-    /// `dlock` stops its command 5 s before the lease ends, and the lease counts from before the write.
+    /// The processes arrive `gap` milliseconds apart. The renewal must be stored by second 27: `dlock` stops its
+    /// command 5 s before the lease ends, and the lease counts from before the write.
     @Test(arguments: [3_500, 4_000, 4_500])
     func `The first renewal is in time while new standbys arrive`(gap: Int) {
         for seed in Self.seeds {
             var conditions = conditions(for: .seconds(30), isMutating: true)
-            // So the order is not checked. docs/stores/kubernetes.md states that limit.
+            // This turns off the check of the order. docs/stores/kubernetes.md states that limit.
             conditions.troubles = ["new waiters that miss their first heartbeat"]
             let simulation = KubernetesSimulation(script: conditions, seed: seed * 4)
             for number in 0...5 {

@@ -6,12 +6,18 @@ import Testing
 
 @testable import KubernetesFake
 
-/// The servers are away from second 20 to 51.5, which is longer than the lifetime of a waiter.
+/// Simulations in which all Kubernetes API servers are away from second 20 to 51.5. That is longer than a waiter lives
+/// without a heartbeat, so all waiters look dead afterwards. None may be removed, or lose its place.
+///
+/// `simulation.at(time, n)` acts in process n, and `after` acts outside the processes; both count from the start.
+/// `storm` is the length of the active phase. `violation` is the first broken guarantee that the simulation's checker
+/// has found, such as two exclusive holders. The name in `troubles` injects no fault: it only turns off the checks that
+/// assume a run without faults.
 @Suite(.ownThread) struct StalledServerTests {
     enum Outage: CaseIterable {
-        /// They are down, and then accept requests for 3.5 s before they answer.
+        /// The servers are down, and then accept requests for 3.5 s before they answer.
         case start
-        /// They keep their connections, as when etcd is frozen.
+        /// The servers keep their connections but do not answer, as when etcd is frozen.
         case freeze
     }
 

@@ -8,8 +8,15 @@ import Testing
 @testable import RedisTestSupport
 @testable import TestSupport
 
-/// Six clients wait, and the lock is released or expires during an outage of a random length.
+/// Simulations in which a Redis lock is released or expires during an outage. Waiters cannot send heartbeats then, and
+/// look dead afterwards. The store pauses its grants so that they can return, and must serve them in their order.
+///
+/// Process 0 holds the lock, and the others queue 700 ms apart. `want` requests a lock, and holds it `for` a time.
+/// `users` has one entry for each request. `storm` is the length of the active phase, and `violation` is the first
+/// broken guarantee that the checker has found. The name in `troubles` injects no fault: it only turns off the checks
+/// that assume a run without faults.
 @Suite(.ownThread) struct OutageOrderTests {
+    /// A restart with or without the data, a frozen server, or one that answers LOADING.
     enum Outage: CaseIterable {
         case restart, emptyRestart, stall, loading
     }
@@ -24,7 +31,7 @@ import Testing
         conditions.latency = .milliseconds(2)
         conditions.storm = conditions.leaseTime * 3 + .seconds(10)
         conditions.troubles = ["one outage"]
-        // Every fourth seed would change the modes.
+        // Users change their lock modes if `seed % 4 == 2`. A multiple of 4 avoids that.
         var plan = SimulationPlan(conditions, seed: seed * 4)
         plan.plannedRun.requests = 0
         return RedisSimulation(plan, isTraced: false)
@@ -65,6 +72,7 @@ import Testing
                     simulation.checker.died(process)
                 }
             }
+            // Three waiters have died. The fourth must be served after one pause of 3 s, and not after three.
             var isServed = false
             simulation.after(.milliseconds(9_500)) { isServed = simulation.users[4].token != nil }
             simulation.run()
@@ -105,7 +113,8 @@ import Testing
 extension OutageOrderTests {
     private static let kindSeeds: Range<UInt64> = SimulationSeeds.areMany ? 0..<100 : 0..<4
     private static let kindWaiters = 4
-    /// These end no lease; perhaps that of a pool's first waiter; certainly that one; and all leases.
+    /// The lengths of the outage. The first ends no lease. The second may end that of a pool's first waiter, and the
+    /// third does. The last ends all leases.
     private static let lengths: [Duration] = [.milliseconds(100), .seconds(12), .seconds(18), .seconds(40)]
 
     private func singleServer(seed: UInt64, grace: Duration?) -> RedisSimulation {
@@ -123,6 +132,8 @@ extension OutageOrderTests {
         return RedisSimulation(plan, isTraced: false)
     }
 
+    /// A `KindLine` is the holder and the waiters of one kind of lock. With a restart `grace`, the time for which a
+    /// restarted server grants nothing, no waiter may be served before its end.
     private func expectOrderOfAllKinds(through outage: Outage, grace: Duration? = nil, seed: UInt64) {
         let simulation = singleServer(seed: seed, grace: grace)
         let start = simulation.time(.seconds(5) ... .seconds(15))

@@ -5,6 +5,14 @@ import Testing
 @testable import ServerSupport
 @testable import ZooKeeperLocks
 
+/// The doctor on real ZooKeeper servers. It must find each setting that endangers locks, and leave no node or session
+/// behind.
+///
+/// The doctor (`dlock doctor`, `diagnose`) returns findings, each with the name of a check, a verdict and perhaps a
+/// remedy. The verdicts are ok, unseen (cannot be checked), warning and unfit (locks do not work), and `problems` lists
+/// the findings that are not ok. The check "trial" takes real locks. A recipe is the naming scheme of the lock nodes
+/// (Curator's, kazoo's or both), and a contender is the node of a holder or waiter. `inspector()` is a direct client
+/// for preparing and reading nodes.
 @Suite struct DiagnosisTests {
     private let path = SharedZooKeeper.freshPath()
 
@@ -30,6 +38,7 @@ import Testing
     @Test func `The doctor finds bad ticks, session bounds, connection limits and a foreign server in the URL`()
         async throws
     {
+        // A session must last at least two ticks, here 40 s, but this server grants at most 25 s.
         var options = TestZooKeeperServer.Options(tickTime: 20_000, maxSessionTimeout: 25_000, maxConnections: 30)
         options.settings["minSessionTimeout"] = "1000"
         let other = try await SharedZooKeeper.server()
@@ -96,9 +105,10 @@ import Testing
 
     private static func isAboutOwnNode(_ request: ProxiedRequest) -> Bool { request.contains("dlock-doctor-") }
 
+    /// The cancellation comes while the reply to the `nth` request about the doctor's own nodes is held.
     @Test(arguments: [1, 3, 6, 9])
     func `A diagnosis that is cancelled in its probe or trial leaves nothing behind`(_ nth: Int) async throws {
-        // The shared server deletes empty containers by itself, once a minute.
+        // The shared server deletes empty containers once a minute, which could hide a leftover. This one does not.
         try await TestZooKeeperServer.with(.init(containerInterval: 1_000_000_000)) { server in
             try await expectCleanCancellation(atRequest: nth, on: server)
         }
@@ -114,7 +124,7 @@ import Testing
             rule.letGo()
             await #expect(throws: CancellationError.self) { try await diagnosis.value }
             try await waitUntil("no node") { try await server.inspector().children(path).isEmpty }
-            // A session that only expires would take its nodes along, too.
+            // An expiry would remove the nodes too, so this checks that the doctor closes each of its sessions.
             let used = Set(proxy.requests.filter(Self.isAboutOwnNode).map(\.connection))
             let sessions = Set(proxy.replies.filter { used.contains($0.connection) }.compactMap(\.session?.number))
             try await waitUntil("the end of each session") { proxy.counts[.closeSession, default: 0] >= sessions.count }

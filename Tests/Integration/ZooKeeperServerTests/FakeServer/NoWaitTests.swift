@@ -6,9 +6,15 @@ import Testing
 @testable import ZooKeeperFake
 @testable import ZooKeeperLocks
 
-/// Claims that do not want to wait, and nodes that are deleted together, on servers that do what a test says.
+/// Two races of the ZooKeeper store, on a fake server. Each request creates a node, and the first node holds the lock.
+///
+/// A try (a request that does not wait) may find the node of another try ahead, which either holds the lock or is about
+/// to leave. It must not report a free lock as busy, so it watches that node. A try that holds the lock marks its node
+/// by setting the ACL.
+///
+/// A waiter's node may be deleted together with the holder's. The waiter must not keep a lock for which it has no node.
 @Suite struct NoWaitTests {
-    /// Runs the body with two stores that may take their time, and the servers.
+    /// Runs the body with two stores that have long timeouts, and their fake server.
     private static func withStores(
         _ body: (ZooKeeperStore, ZooKeeperStore, FakeZooKeeperServer) async throws -> Void
     ) async throws {
@@ -21,8 +27,8 @@ import Testing
         }
     }
 
-    /// What comes of a claim that does not want to wait, if the first in the queue did not want to wait either, and
-    /// this happens to its node afterwards.
+    /// Returns the result of a try that finds the node of an earlier try ahead. `operation` is applied to that node's
+    /// path once the later try watches it.
     private static func outcome(when operation: @escaping (String) -> Operation) async throws -> Acquisition? {
         var outcome: Acquisition?
         try await withStores { store, other, _ in
@@ -95,11 +101,13 @@ import Testing
         }
     }
 
+    /// `beginsLater` is set for work such as a command, for which the store takes a moment to make sure of the grant.
     @Test func `A waiter whose work begins later queues anew if its node is deleted together with the holder's`()
         async throws
     {
         try await Self.deleteTogether(beginsLater: true) { store, first, second in
-            // Behind the transaction that deleted both.
+            // A token is the ID of the transaction that created the node. The first node, the second one and their
+            // deletion take three IDs, so a higher token belongs to a new node.
             #expect(second.token.rawValue > first.token.rawValue + 2)
             let status = try await store.status(of: first.claim.name)
             #expect(status.holders.first?.token == second.token)
@@ -110,6 +118,7 @@ import Testing
         async throws
     {
         try await Self.deleteTogether(beginsLater: false) { _, first, second in
+            // A higher token means that the waiter has queued anew. Otherwise it must learn of the loss.
             guard second.token.rawValue <= first.token.rawValue + 2 else { return }
             let loss = Latch<LossReason>()
             second.lossSignal?.listen { loss.open($0) }

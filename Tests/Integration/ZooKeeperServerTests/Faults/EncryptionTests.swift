@@ -5,9 +5,11 @@ import Testing
 @testable import ServerSupport
 @testable import ZooKeeperLocks
 
-/// Connections with TLS.
+/// TLS connections to a real ZooKeeper server. The client must refuse a certificate for another name, and its errors
+/// must point to TLS if only one side uses it.
 @Suite(.timeLimit(.minutes(10))) struct EncryptionTests {
-    /// A server takes seconds for its first handshakes where others are busy, and an attempt has a sixth of this.
+    /// On a busy machine a server needs seconds for its first handshakes, and an attempt to connect gets a sixth of
+    /// this time.
     private static let waitLimit = Duration.seconds(40)
 
     private func store(_ port: Int, _ change: (inout ZooKeeperTLS) -> Void) throws -> ZooKeeperStore {
@@ -20,7 +22,7 @@ import Testing
         return try ZooKeeperStore(configuration)
     }
 
-    /// What is said of a server that cannot be used.
+    /// Expects that an acquire fails as unreachable, and returns the error's text.
     private func refusal(of store: ZooKeeperStore, _ location: SourceLocation = #_sourceLocation) async throws -> String
     {
         try await closing(LockService(store)) { service in
@@ -39,7 +41,7 @@ import Testing
             let root = certificates.authority.certificate
             let misnamed = try await refusal(of: store(port) { $0.trustRoots = root })
             #expect(misnamed.contains("certificate"), "\(misnamed)")
-            // It is what it says under its own name.
+            // The same certificate is accepted if the client expects its name.
             let named = LockService(
                 try store(port) {
                     $0.trustRoots = root

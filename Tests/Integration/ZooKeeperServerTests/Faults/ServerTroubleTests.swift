@@ -5,9 +5,11 @@ import Testing
 @testable import ServerSupport
 @testable import ZooKeeperLocks
 
-/// A server that comes back without its data, or takes no more connections.
+/// A ZooKeeper server that comes back without its data, or takes no more connections. A client must recover by itself
+/// from both.
 @Suite(.timeLimit(.minutes(10))) struct ServerTroubleTests {
-    /// Its transactions are behind those that its clients have seen, so that it does not even answer them.
+    /// A server does not answer a client that has seen later transactions than its own, so the client has to start over
+    /// with a new session. The 100 acquires put the client well ahead of the emptied server.
     @Test(arguments: [true, false])
     func `A client recovers when its server comes back without its data, and a held lease is lost`(_ isHeld: Bool)
         async throws
@@ -17,7 +19,8 @@ import Testing
             let lease = isHeld ? try await scene.lock.acquire() : nil
             try await scene.server.restart(keepingData: false)
             if let lease { try await waitUntil("the loss") { lease.loss != nil } }
-            // The node that all locks are below is made again as well. (Tokens begin anew, too.)
+            // Both clients of the scene must be able to lock again, so the root node has to be created anew. Tokens
+            // start over, and are not compared with earlier ones.
             try await scene.expectHealthy()
             await lease?.release()
             #expect(scene.sessions.count >= 2)
@@ -34,7 +37,7 @@ import Testing
             await expectError("unreachable") { try await second.lock("a").acquire(timeout: .seconds(20)) }
             #expect(lease.state == .held)
             await first.close()
-            // It comes back by itself.
+            // The refused client connects by itself, and takes the lock.
             #expect(try await second.lock("a").waitForTurn() > lease.fencingToken)
             await second.close()
         }

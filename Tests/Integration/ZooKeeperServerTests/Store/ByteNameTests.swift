@@ -6,7 +6,8 @@ import Testing
 @testable import ZooKeeperFake
 @testable import ZooKeeperLocks
 
-/// Names that are not UTF-8.
+/// Lock names are arbitrary bytes, but `path-mapping=nested` uses a name as a ZooKeeper path, which must be UTF-8. The
+/// store has to refuse other names, and keep no record of the request (`claimCount`).
 @Suite(.timeLimit(.minutes(10))) struct ByteNameTests {
     @Test func `With path-mapping=nested, a name that is not UTF-8 is refused before anything is sent`() async throws {
         let server = try await SharedZooKeeper.server()

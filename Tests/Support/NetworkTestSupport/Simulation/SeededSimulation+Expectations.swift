@@ -1,18 +1,22 @@
 import DistributedLocksTesting
 import Testing
 
-/// What every simulation has to do besides keeping the promises.
+/// What every simulation has to satisfy besides the guarantees of the lock: its runs must be repeatable.
 package enum SimulationProperty: CaseIterable, Sendable {
     case sameSeedMakesSameRun
     case repeatsGivenRun
 
-    /// The last one only if `DLOCK_RUN` is set.
+    /// Includes `repeatsGivenRun` only if `DLOCK_RUN` names a run to repeat.
     package static var allCases: [Self] {
         [.sameSeedMakesSameRun] + (SimulationSeeds.givenRun == nil ? [] : [.repeatsGivenRun])
     }
 }
 
 /// The tests that the simulation of every store has to pass.
+///
+/// A seed decides all events of a run. A checker reports each broken promise (a guarantee of the lock, such as mutual
+/// exclusion) as a `violation`. A `SimulatedRun` is a seed with limits on processes, requests and troubles (kinds of
+/// faults), by which a failing run is made smaller.
 extension SeededSimulation {
     /// Expects that no run of these seeds breaks a promise, and that the runs have enough grants to be meaningful. The
     /// seeds below ten are also checked for memory leaks.
@@ -42,7 +46,8 @@ extension SeededSimulation {
         }
     }
 
-    /// The same seed makes the same run, also within the limits that the seed draws.
+    /// Expects the same timeline from the same seed, and from the run's description: both with the limits that the seed
+    /// has planned, and with those that the run has reached.
     private static func expectRepeatableRuns() async {
         for seed: UInt64 in 0..<(SimulationSeeds.areMany ? 50 : 3) {
             let drawn = Self(seed: seed, isTraced: true)
@@ -63,7 +68,8 @@ extension SeededSimulation {
         if simulation.violation != nil { Issue.record("\(timeline)") }
     }
 
-    /// A run that fails by a flaw is made smaller, and the report says how to repeat it.
+    /// Finds a run that fails because of a flaw (a deliberate bug). Expects that the report has a smaller run that
+    /// still fails, and the command that repeats it.
     package static func expectSmallerRun(with flaw: Conditions.Flaw, firstSeed: UInt64 = 0) async throws {
         let found = await first(of: firstSeed..<1_000, with: flaw) { $0.plannedRun.troubles.count > 2 }
         let failed = try #require(found)

@@ -3,24 +3,30 @@ import TestSupport
 
 @testable import RedisLocks
 
-/// What the nodes of a fake cluster know together. The slots are four quarters, and a quarter moves as a whole.
+/// The shared state of a simulated Redis Cluster. Its nodes redirect and refuse commands as real ones do, so that the
+/// client's routing can be tested.
+///
+/// The hash slots form four quarters, and a quarter migrates as a whole. Each belongs to one of two replication groups
+/// (a primary with its replicas). Nodes are known by their index, and `FakeRedis.heads` has that of each group's
+/// primary.
 struct FakeCluster {
     /// The replication group of each quarter.
     var owners = [0, 0, 1, 1]
     /// The quarter whose keys are on their way to another group.
     var migration: (quarter: Int, to: Int)?
-    /// For each quarter, the last connection that had been opened when the quarter came to its group.
+    /// For each quarter, the number of the newest connection when the quarter came to its group. The checker tells by
+    /// it whether a connection is older than the move.
     var arrivals = [0, 0, 0, 0]
     /// For each node with a stale slot map, the primaries of the quarters according to that map.
     var oldViews: [Int: [Int]] = [:]
-    /// The nodes that call the cluster down.
+    /// The nodes that answer CLUSTERDOWN.
     var down: Set<Int> = []
 
     static let quarterSize = HashSlot.all.count / 4
 
     private static let slots = Mutex<[String: Int]>([:])
 
-    /// Cached: each step of a script checks its keys.
+    /// The hash slot of a key. It is cached, since every command of a script checks its keys.
     static func slot(of key: [UInt8]) -> Int {
         guard let text = String(validating: key, as: Unicode.ASCII.self) else { return HashSlot.of(key) }
         if let slot = slots.withLock({ $0[text] }) { return slot }
@@ -39,7 +45,8 @@ extension FakeRedis {
     /// The primaries of the quarters, as a node believes.
     func view(of node: FakeInstance) -> [Int] { cluster.owners.indices.map { primary(ofQuarter: $0, seenBy: node) } }
 
-    /// No node is wrong about what it has itself.
+    /// The primary of a quarter in a node's slot map. Even a stale map is right about whether the node itself serves
+    /// it.
     fileprivate func primary(ofQuarter quarter: Int, seenBy node: FakeInstance) -> Int {
         let actual = heads[cluster.owners[quarter]]
         let believed = cluster.oldViews[node.index]?[quarter] ?? actual

@@ -1,11 +1,15 @@
 import TestSupport
 
-/// The state of a fake Redis server that acts as a sentinel.
+/// The state of a fake Redis server that acts as a sentinel. It keeps naming the primary that it knows until
+/// `learnPrimary` is called, so tests can make sentinels lag and disagree.
+///
+/// Servers are known by their index, and server N has the host name "sN". `redis.heads[0]` is the true primary.
 struct FakeSentinel {
     static let primaryName = "main"
 
     /// The server that it calls the primary; `nil` after `SENTINEL REMOVE`.
     var primary: Int? = 0
+    /// Whether it reports TILT mode, in which a real sentinel distrusts its own timing.
     var isTilted = false
     /// Whether it learns of a new primary from an operator (`SENTINEL REMOVE`, `SENTINEL MONITOR`), and not by a
     /// failover.
@@ -30,7 +34,7 @@ extension FakeInstance {
 }
 
 extension FakeCommand {
-    /// The questions to a sentinel.
+    /// The command `SENTINEL`. An arity of -2 means at least two words, as in Redis.
     static var sentinel: FakeCommand {
         FakeCommand("sentinel", -2, [.whileLoading, .notInScripts]) { call in
             guard let sentinel = call.instance.sentinel else { throw FakeRefusal("ERR unknown command 'SENTINEL'") }

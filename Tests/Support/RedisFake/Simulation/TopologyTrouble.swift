@@ -2,21 +2,27 @@ import DistributedLocksTesting
 import NetworkTestSupport
 import TestSupport
 
-/// What goes wrong with sentinels and with a cluster, besides what goes wrong with each replication group.
+/// The faults that a simulation injects into Redis Sentinel and Cluster, besides those of each replication group (a
+/// primary with its replicas).
 enum TopologyTrouble: String, SimulatedTrouble {
-    /// Sentinels are stopped, stand still, or are in TILT.
+    /// Sentinels are stopped, frozen, or in TILT mode.
     case sentinels
     /// Slots move, key by key.
     case reshards
-    /// Nodes of a cluster have old maps, or call the cluster down.
+    /// Nodes of a cluster have stale slot maps, or answer CLUSTERDOWN.
     case gossip
-    /// The copies of messages reach the other nodes of a cluster late.
+    /// Published messages reach the other nodes of a cluster late.
     case bus
 
+    /// The fault comes about twice in this many lease times.
     var rarity: Int { self == .sentinels || self == .gossip ? 2 : 1 }
 }
 
-/// Makes the troubles of a topology.
+/// Injects these faults, with the simulation's seeded randomness. Each fault ends after a while, so that waiters can be
+/// served in the end.
+///
+/// `chance` takes a percentage. The fake cluster has two groups, whose primaries are `heads`, and moves a quarter of
+/// its slots at a time.
 struct TopologyChaos {
     let simulation: RedisSimulation
 
@@ -52,7 +58,7 @@ struct TopologyChaos {
         }
     }
 
-    /// All sentinels run, and all nodes know the truth. A migration ends by itself.
+    /// Ends all faults of sentinels and slot maps. A migration ends by itself.
     func repair() {
         (redis.cluster.oldViews, redis.cluster.down) = ([:], [])
         redis.sentinels.forEach(cure)
@@ -78,7 +84,9 @@ struct TopologyChaos {
     }
 
     private func reshard() {
-        // As docs/stores/redis-failures.md asks. The slot would take its old mark along.
+        // No slot moves soon after a server has returned to a snapshot, as docs/stores/redis-failures.md asks of
+        // operators. The slot would take along its old mark (the key that records the start of a restart grace), and so
+        // hide the loss of data.
         guard simulation.recentRollback == nil else { return }
         guard redis.cluster.migration == nil, redis.leaders.count == redis.heads.count,
             let name = simulation.choice(simulation.conditions.names + ["once"])

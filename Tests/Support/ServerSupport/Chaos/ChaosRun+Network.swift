@@ -3,7 +3,8 @@ import Testing
 import Workload
 
 extension ChaosRun {
-    /// Runs chaos on real servers whose network has faults, too.
+    /// Runs a chaos test, in which processes contend for locks while random faults hit them and the real servers, and
+    /// adds faults of the network. The report lists each broken guarantee, such as two holders of one lock.
     ///
     /// The processes reach the servers through one of two proxies, or directly, or from another machine where that can
     /// be had. Processes of `dlock` contend for `z`.
@@ -11,13 +12,13 @@ extension ChaosRun {
     /// - Parameters:
     ///   - wire: The protocol of the servers.
     ///   - ports: The ports of the servers.
-    ///   - options: How long, and what decides.
+    ///   - options: The duration, the seed and the number of processes.
     ///   - url: The URL of the store for the addresses of the servers, with commas between them.
     ///   - faults: What happens to the servers.
     ///   - peers: Processes of other libraries.
-    ///   - remains: What is left in the servers.
+    ///   - remains: Lists what the locks have left in the servers.
     /// - Returns: What was found.
-    /// - Throws: What a fault throws that cannot happen, or if a process cannot be started.
+    /// - Throws: If a fault cannot be injected, or a process cannot be started.
     package static func run<Wire: ProxiedProtocol>(
         _ wire: Wire.Type,
         ports: [Int],
@@ -32,7 +33,10 @@ extension ChaosRun {
         }
         let proxies = [try FaultProxy<Wire>(ports), try FaultProxy<Wire>(ports.reversed())]
         defer { for proxy in proxies { proxy.end() } }
+        // A place is a route to the servers, which some of the processes use.
         var places = (proxies.map { [$0.port] } + [ports, ports]).map { ChaosPlace(address($0)) }
+        // The other machine is a network namespace, which needs root. The servers listen on loopback, so a proxy for
+        // each (a road) makes them reachable from there.
         let machine = try await blocking { NetworkNamespace() }
         let roads = try machine.map { machine in try ports.map { try StreamProxy(to: $0, at: machine.address) } } ?? []
         defer { for road in roads { road.end() } }

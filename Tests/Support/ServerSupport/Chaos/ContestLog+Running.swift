@@ -1,7 +1,8 @@
 package import DistributedLocks
 import TestSupport
 
-// Runs a contest for one lock between this library and processes of other libraries, which all write to one log.
+// Runs a contest for one lock between this library and peers (processes of other libraries). All record their holds in
+// one log, from which a test can check that they have excluded each other.
 extension ContestLog {
     /// Lets tasks of this library contend with peers that have begun, and waits for the end of all.
     ///
@@ -42,11 +43,13 @@ extension ContestLog {
         while !hasEnded {
             let invoked = PeerProcess.now
             try await lock.withLock(timeout: waitTimeout) { lease in
+                // The token is logged only if every task locks exclusively.
                 let token = modes.allSatisfy { $0 == .exclusive } ? lease.number : nil
                 try await self.hold(as: name, token: token, invoked: invoked, mode: lease.mode) {
                     try await Task.sleep(for: length)
                 }
-                // Where there are readers, the writer goes on as one, and readers as the writer if they can.
+                // In a contest with readers, a writer downgrades and a reader tries to upgrade. Each then logs a second
+                // hold.
                 guard modes.contains(.shared) else { return }
                 if lease.mode == .exclusive { try await lease.downgrade() } else { _ = try await lease.tryUpgrade() }
                 try await self.hold(as: name, invoked: invoked, mode: lease.mode)

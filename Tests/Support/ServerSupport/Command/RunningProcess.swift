@@ -3,7 +3,8 @@ import Glibc
 import TestSupport
 import Testing
 
-/// A process under test. Its output goes to files, so that no task has to read it meanwhile; text can be sent to it.
+/// A child process under test, which is killed if it still runs when this object goes away. Its output goes to files,
+/// so that it never blocks on a pipe that nobody reads. Each wait throws after a timeout, with the output so far.
 final class RunningProcess: Sendable {
     private let process = Process()
     private let input: FileHandle
@@ -25,7 +26,7 @@ final class RunningProcess: Sendable {
         process.standardOutput = streams[0]
         process.standardError = streams[1]
         try process.run()
-        // The process has them; here they would stay open as long as Foundation keeps its object.
+        // The child has its own copies. These would stay open for as long as Foundation keeps the `Process`.
         for stream in streams { try? stream.close() }
     }
 
@@ -41,7 +42,7 @@ final class RunningProcess: Sendable {
     /// The standard error so far.
     var errors: String { scratch.text("errors") }
 
-    /// Waits until it has written `text` to standard error.
+    /// Waits until the process has written `text` to standard error.
     func waitForErrors(_ text: String) async throws {
         try await wait(for: "the error \"\(text)\"") { errors.contains(text) }
     }

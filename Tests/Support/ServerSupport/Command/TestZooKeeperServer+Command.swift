@@ -1,12 +1,12 @@
-// Starts `dlock` and kazoo as processes that lock on a test server.
+// Starts `dlock` and kazoo (the Python client of ZooKeeper) as processes that lock on a test server.
 extension TestZooKeeperServer {
-    /// A command with its locks on this server.
+    /// A runner of `dlock` whose store is this server.
     ///
     /// - Parameters:
-    ///   - folder: Where the locks are.
+    ///   - folder: The ZooKeeper path below which the locks are.
     ///   - user: What comes before the address: `name@`.
-    ///   - session: The session timeout. If it is long, a machine that is busy with something else does no harm.
-    ///   - options: What comes at the end of the URL.
+    ///   - session: The session timeout. The default is long, so that a busy machine loses no session.
+    ///   - options: Further query parameters of the URL, each as `name=value`.
     /// - Returns: The command.
     func tool(
         folder: String = SharedZooKeeper.freshPath(),
@@ -21,8 +21,8 @@ extension TestZooKeeperServer {
     /// Starts a kazoo client that waits for a folder's lock, prints `held`, and releases the lock when it reads a line.
     ///
     /// - Parameters:
-    ///   - path: The folder.
-    ///   - options: See `kazoolock.py`.
+    ///   - path: The ZooKeeper path of the lock.
+    ///   - options: Options of `kazoolock.py`. The default makes kazoo respect nodes with `-lock-` in their names.
     /// - Returns: The process.
     /// - Throws: If the program is missing.
     func kazoo(_ path: String, _ options: [String] = ["--pattern=-lock-"]) throws -> RunningProcess {

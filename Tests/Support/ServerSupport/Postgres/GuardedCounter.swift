@@ -3,9 +3,12 @@ import PostgresLocks
 import TestSupport
 import Testing
 
-/// Workers read a counter and write it back, under a lock that is released by force all the time.
+/// A stress test of the SQL function `dlock.guard`, which fails a transaction whose lock is lost, and otherwise keeps
+/// the lock from the next holder until the transaction ends.
 ///
-/// The workers never check their leases, so only the guard protects the counter. Each commit also logs its token.
+/// Workers read a counter and write it back, under a lock that is released by force all the time. They never check
+/// their leases, so only the guard protects the counter. No update may be lost, and the tokens that the commits log
+/// must increase. A refusal is a transaction that the guard has failed.
 struct GuardedCounter: Sendable {
     let schema: TestSchema
     private let tally = Shared((commits: 0, refusals: 0, isDone: false))
@@ -56,9 +59,11 @@ struct GuardedCounter: Sendable {
                 timeout: .seconds(10)
             )
             try await withCleanup({ await lease.release() }) {
+                // Outlasts the 60 ms between forced releases, so that the guard has a lost lock to refuse.
                 if round == 5 { try await Task.sleep(for: .milliseconds(100)) }
                 guard try await database.begin(under: lease) else { return tally.withLock { $0.refusals += 1 } }
                 let next = try await database.run("SELECT n + 1 FROM dlock.counter")[0]
+                // Leaves time for a forced release between the read and the write.
                 try await Task.sleep(for: .milliseconds(20))
                 try await database.run(
                     "UPDATE dlock.counter SET n = \(next); INSERT INTO dlock.log VALUES (\(next), \(lease.fencingToken)); COMMIT"

@@ -2,15 +2,16 @@ import Foundation
 import Glibc
 import TestSupport
 
-/// A machine of its own as far as the network is concerned: a network namespace of Linux, joined with this one by a
-/// cable that a test can pull. It ends with this object, and with the test process.
+/// A second machine for tests of network faults: a Linux network namespace ("there"), joined to that of the tests
+/// ("here") by a veth pair, the cable that a test can pull. The namespace ends with this object, or with the test
+/// process.
 package final class NetworkNamespace: Sendable {
-    /// The address of this machine at its end of the cable.
+    /// The address of the tests' end of the cable.
     package let address: String
-    /// The address of that machine.
+    /// The address inside the namespace.
     package let ownAddress: String
     private let plugged = Shared(true)
-    /// The namespace lives as long as a process in it.
+    /// A sleeping process, since a namespace lives only as long as a process in it.
     private let keeper: ChildProgram
     /// The name of the cable's end here; there it is `eth0`.
     private let cable: String
@@ -24,6 +25,7 @@ package final class NetworkNamespace: Sendable {
         let words = ["unshare", "--net", "sleep", "1000000"]
         guard let keeper = try? ChildProgram(words, output: nothing, errors: nothing) else { return nil }
         let pid = Int(keeper.pid)
+        // The pid selects a /30 subnet, so that concurrent namespaces get different addresses.
         let network = "10.\(200 + pid >> 14 & 31).\(pid >> 6 & 255)"
         let place = pid % 64 * 4
         (self.keeper, cable, address) = (keeper, "dlock\(pid)", "\(network).\(place + 1)")
@@ -49,7 +51,7 @@ package final class NetworkNamespace: Sendable {
         return network(of: "\(pid)") != network(of: "self")
     }
 
-    /// What comes before the words that start a program, so that it runs there.
+    /// The prefix of a command line that runs a program in the namespace.
     package var words: [String] { ["nsenter", "--net=/proc/\(keeper.pid)/ns/net"] }
 
     private func run(_ words: String) throws {
@@ -69,16 +71,16 @@ package final class NetworkNamespace: Sendable {
         plugged.withLock { $0 = isPlugged }
     }
 
-    /// What happens to the network of that machine.
+    /// The faults that a chaos test can inject into the namespace's network.
     package var faults: [ChaosFault] {
         [
-            // Nothing that it sends arrives, and no error tells it.
+            // Packets from the namespace vanish without an error.
             ChaosFault("the cable of a machine pulled") { [self] duration in
                 try await blocking { [self] in try run("link set \(cable) down") }
                 try await Task.sleep(for: duration)
                 try await blocking { [self] in try run("link set \(cable) up") }
             },
-            // It has no way to anywhere, and knows that.
+            // The namespace has no route, so its programs get errors.
             ChaosFault("a machine without a network") { [self] duration in
                 try await setPlugged(false)
                 try await Task.sleep(for: duration)

@@ -25,24 +25,25 @@ extension TestServer {
     /// The pid of the server; `nil` if the server is not running.
     package var pid: Int32? { process.child.withLock { $0?.pid } }
 
-    /// Kills it (`SIGKILL`).
+    /// Kills the server with `SIGKILL`.
     package func kill() async throws {
         try await blocking { [process] in process.end(.now) }
     }
 
-    /// Freezes it: it keeps its connections, and takes new ones, but does nothing.
+    /// Freezes the server. Its connections stay open, and the kernel accepts new ones, but nothing is answered.
     package func pause() async throws {
         let child = process.child.withLock { $0 }
         try await blocking { child?.pause() }
     }
 
-    /// Lets it go on after ``pause()``.
+    /// Resumes the server after ``pause()``.
     package func resume() {
         process.child.withLock { $0?.signal(SIGCONT) }
     }
 }
 
-/// Starts servers; once more, on other ports, if the error says that another program was quicker to take a port.
+/// Calls `start` up to five times, for as long as it fails because another program has taken a port first. `start` must
+/// choose new ports each time.
 package func onFreePorts<Servers>(_ start: () async throws -> Servers) async throws -> Servers {
     for _ in 1..<5 {
         do {

@@ -2,14 +2,15 @@ import DistributedLocks
 import TestSupport
 import Testing
 
-/// What tests with clients of other libraries ask of a scene.
+/// Helpers for tests in which clients of other libraries (Curator, kazoo) contend for a ZooKeeper lock. A scene has a
+/// real server, one lock name, a client behind a recording proxy, and a second client (`other`).
 extension ZooKeeperScene {
     /// Waits for the lock, and releases it at once.
     ///
     /// - Parameters:
     ///   - service: The service of the waiter.
-    ///   - isQueued: Becomes `true` when it is queued, and has set its watch.
-    /// - Returns: When it had the lock, as ``PeerProcess/now`` says, and its token.
+    ///   - isQueued: Becomes `true` when the waiter is queued, and has set its watch.
+    /// - Returns: The time of the grant, by the clock ``PeerProcess/now``, and its fencing token.
     /// - Throws: What the lock throws.
     func turn(of service: LockService, _ isQueued: Shared<Bool> = Shared(false)) async throws -> (time: Int, token: Int)
     {
@@ -35,7 +36,7 @@ extension ZooKeeperScene {
         proxy.requests.map(\.operation).filter { $0 != .ping && $0 != .multi }
     }
 
-    /// The sessions that watch a node of a lease.
+    /// The sessions that watch a node of a lease. The lease's token is the ID of the transaction that created the node.
     func watchers(of lease: Lease) async throws -> Set<Int64> {
         var found: Set<Int64> = []
         for node in try await contenders() where node.czxid == Int64(lease.number) {
@@ -44,7 +45,7 @@ extension ZooKeeperScene {
         return found
     }
 
-    /// Whether no node of the lock remains, soon.
+    /// Waits until no node of the lock remains, and returns whether its status is idle.
     func isClean() async throws -> Bool {
         try await waitUntilRemaining(0)
         return try await other.status(of: Self.name).isIdle

@@ -6,14 +6,18 @@ import Testing
 @testable import RedisLocks
 @testable import ServerSupport
 
-/// One fault of one part of a topology, in the middle of one step of a client. A second client wants the same lock.
+/// One case of a fault test for Redis Sentinel and Cluster: a server fails in the middle of a client's request, while a
+/// second client wants the same lock. Both must get the lock, one at a time and with growing fencing tokens.
+///
+/// A proxy holds the request or its reply while the fault begins. A turn is one acquire with its release.
 struct TopologyStep: Sendable, CustomTestStringConvertible {
+    /// The request that the fault interrupts. `handOver` is a release with a waiter, and `release` one without.
     enum Step: CaseIterable, Sendable {
         case acquire, renew, handOver, release
     }
 
     enum Fault: CaseIterable, Sendable {
-        /// Comes back without its data.
+        /// The server is killed, and restarts without its data.
         case kill
         case freeze
         /// Nothing gets through between the client and the part.
@@ -22,11 +26,12 @@ struct TopologyStep: Sendable, CustomTestStringConvertible {
 
     enum Part: CaseIterable, Sendable {
         case primary, replica
-        /// A sentinel, or the primary of other slots.
+        /// A server without the lock: a sentinel, or in a cluster the primary of other hash slots.
         case bystander
     }
 
     var topology: TopologyKind
+    /// The build of the servers; `system` is the installed Redis.
     var kind = ServerKind.system
     var step: Step
     /// Whether the server has carried the request out, and its reply is under way.
@@ -63,7 +68,7 @@ struct TopologyStep: Sendable, CustomTestStringConvertible {
         return all
     }
 
-    /// Both clients get their turns, one at a time and with growing tokens, and nothing is left.
+    /// Runs the case on new servers, and expects that nothing of the lock is left in them.
     func play() async throws {
         try await topology.with(kind) { servers in
             try await TopologyProxies.with(servers) { proxies in
@@ -81,8 +86,11 @@ struct TopologyStep: Sendable, CustomTestStringConvertible {
         let history = LockHistory()
         let locks = try clients.map { try $0.lock(Self.name, options: LockOptions(ttl: Self.ttl)) }
         let primary = try await servers.primary(of: Self.name)
+        // With the scripts loaded, the first call by hash (see `isStep`) is the one that runs.
         for script in Script.all { try await primary.must("SCRIPT", "LOAD", script.source) }
+        // Connects both clients: each takes the lock and releases it.
         for lock in locks { try await lock.waitForTurn() }
+        // Only client 0 goes through the proxies, of which one stands in front of each server.
         let rule = try proxies.before(primary).when(isCarriedOut ? .holdReply : .holdRequest, isStep)
         let (mayRelease, isHeld) = (Latch<Void>(), Latch<Void>())
         var turns = [Task { try await turn(locks[0], history, isHeld: isHeld, until: mayRelease) }]
@@ -93,17 +101,22 @@ struct TopologyStep: Sendable, CustomTestStringConvertible {
         }
         if step != .renew { mayRelease.open(()) }
         try await rule.happened()
-        // What the replicas lack would be lost with the primary: that is the stated window.
+        // Lets the replicas catch up. A failover can lose unreplicated writes, which is a documented limit of the
+        // store.
         try await servers.replicate(Self.name)
+        // A silent server counts as failed after 2 s. At other times that takes a minute, so that a busy machine causes
+        // no failover.
         try await servers.setDownAfter(milliseconds: 2_000)
         let victim = try await begin(servers, proxies, primary)
         rule.letGo()
         if turns.count == 1 { turns.append(Task { try await turn(locks[1], history) }) }
         if part == .primary, fault != .partition {
             let successor = try await servers.successor(of: primary, for: Self.name)
-            // A primary that goes on is stale, and would grant a lock to a client that still asks it.
+            // A frozen primary is stale when it resumes, and would grant the lock again. So both clients must have
+            // moved to its successor first.
             for client in clients where fault == .freeze { try await client.waitFor(successor, of: Self.name) }
         } else {
+            // No failover is due. The fault lasts long enough for the servers to detect it.
             try await Task.sleep(for: .seconds(4))
         }
         if fault == .kill { try await victim.restart(keepingData: false) }
@@ -113,13 +126,16 @@ struct TopologyStep: Sendable, CustomTestStringConvertible {
         mayRelease.open(())
         for turn in turns { try await turn.value }
         for lock in locks { try await turn(lock, history) }
-        // Sentinels make a replica of a former primary only ten seconds after its return.
+        // Demotes a former primary, which the sentinels would do only ten seconds after its return.
         let last = try await servers.primary(of: Self.name)
         if topology == .sentinel, last !== primary { try await primary.follow(last.port) }
         history.finish()
+        // Each client has had one turn around the fault, and one after it.
         #expect(history.violations.isEmpty && history.grants >= 4, "\(history.timeline)")
     }
 
+    /// Whether a command is the request of `step`. A call of `renew` whose last argument (the lease) is 0 only checks
+    /// the lock. The script `free` releases a lock without waiters, and `release` hands one over.
     private func isStep(_ command: ProxiedCommand) -> Bool {
         switch step {
         case .acquire: command.text(1) == Script.acquire.sha1
@@ -160,6 +176,8 @@ struct TopologyStep: Sendable, CustomTestStringConvertible {
         until mayRelease: Latch<Void>? = nil
     ) async throws {
         for _ in 0..<5 {
+            // The history records the request as one with a timeout, then its grant, and the start and end of its
+            // release.
             let id = history.ask(process: "client", name: Self.name, .limited)
             let lease = try await lock.acquire(timeout: waitTimeout)
             guard history.grant(id, lease) else { continue }

@@ -1,13 +1,16 @@
 @testable import RedisTestSupport
 @testable import TestSupport
 
-/// A cluster; by default of three primaries, each with a replica.
+/// A Redis Cluster of real server processes for tests; by default three primaries, each with a replica. A migration or
+/// failover returns only when every running node knows the new slot map.
 struct TestRedisCluster: TestTopology {
+    /// The initial primaries, followed by their replicas in the same order.
     let servers: [TestRedisServer]
     let primaryCount: Int
     let sentinels: [TestRedisServer] = []
 
-    /// Runs them as long as the body runs.
+    /// Runs the default cluster as long as the body runs. The first primary can be put into a network namespace, so
+    /// that a test can cut it off.
     static func with(
         _ kind: ServerKind = .system,
         firstPrimaryOn machine: NetworkNamespace? = nil,
@@ -37,6 +40,7 @@ struct TestRedisCluster: TestTopology {
         let nodes = try (0..<primaries + replicas).map { index in
             try TestRedisServer(kind, .init(role: .node, arguments: arguments, cable: machine.map { ($0, index == 0) }))
         }
+        // Registers the nodes first, so that they are stopped even if the setup fails.
         made.withLock { $0 += nodes }
         for (index, node) in nodes.enumerated() {
             try await node.start()
@@ -71,6 +75,7 @@ struct TestRedisCluster: TestTopology {
         return primary
     }
 
+    /// Whether all nodes agree on the slot map and the roles, and suspect no other node.
     func isSettled() async throws -> Bool {
         let map = try await servers[0].slotMap
         var primaries = 0
@@ -92,7 +97,7 @@ struct TestRedisCluster: TestTopology {
         try await servers.first(where: \.isAwake)?.command(["CLUSTER", "KEYSLOT", key]).number ?? -1
     }
 
-    /// A primary that does not have a key.
+    /// A running primary other than the one that serves the key.
     func otherPrimary(than key: String) async throws -> TestRedisServer {
         let own = try await primary(of: key)
         for node in servers.shuffled() where node !== own && node.isAwake {
@@ -149,6 +154,7 @@ struct TestRedisCluster: TestTopology {
 }
 
 extension TestRedisServer {
+    /// A range of hash slots, and the port of the primary that serves it.
     fileprivate struct SlotRun: Equatable {
         let slots: ClosedRange<Int>
         let port: Int
