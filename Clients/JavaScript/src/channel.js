@@ -6,20 +6,23 @@ import { IS_DENO, sleep } from "./runtime.js";
 /** @import { Child, Command, Report } from "./child.d.ts" */
 /** @typedef {{type: "line", line: string} | Exclude<Report, {type: "output"}>} ChannelEvent */
 
-/** A read stays current for this long. An empty read costs far more than the rest of `check()`. */
+/** A read stays current for this long. An empty read costs far more than the rest of a lease's `check()`. */
 const CURRENT_MS = 1;
 /** After this long without a read, the event loop may have been blocked. */
 const STALL_MS = 100;
 /** After a read of this size the pipe may have been full, and dlock gets some time to write what it has kept back. */
 const BACKLOG_BYTES = 4096;
+/** The longest wait for that backlog, which is polled in steps. */
 const BACKLOG_MS = 1000;
 const BACKLOG_STEP_MS = 20;
 const BACKLOG_STEPS = BACKLOG_MS / BACKLOG_STEP_MS;
 
 /**
- * The lines to and from the `dlock serve` process. Its lines and its end reach the receiver as events, in order.
+ * The lines to and from `dlock serve`, the child process that holds and renews this program's locks. Its lines and its
+ * end reach the `receive` callback as events, in order.
  *
- * The event loop delivers the events. `refresh` and `catchUp` do so synchronously, for callers that block the loop.
+ * The event loop delivers the events. `refresh` and `catchUp` do so synchronously, so that a caller that blocks the
+ * loop still sees the renewal or the loss of its lease.
  */
 export class Channel {
     /** @type {Child} */
@@ -69,7 +72,7 @@ export class Channel {
         return this.#child.dispose();
     }
 
-    /** Delivers what has arrived. */
+    /** Delivers what has arrived. After a stall, it keeps reading for as long as the pipe may have been full. */
     refresh() {
         this.#deliver();
         const now = this.#clock.now();
@@ -84,7 +87,11 @@ export class Channel {
         this.#currentUntil = now + CURRENT_MS;
     }
 
-    /** Also waits for what a full pipe has kept back, until `isSettled`. @param {() => boolean} isSettled */
+    /**
+     * Empties the pipe, however recent the last read is. If the pipe may have been full, it also waits for the backlog,
+     * until `isSettled` says that the caller needs no more.
+     * @param {() => boolean} isSettled
+     */
     catchUp(isSettled) {
         this.#deliver();
         this.#child.catchUp();
@@ -101,7 +108,7 @@ export class Channel {
         if (text !== "") this.#child.write(text);
     }
 
-    /** Returns the number of bytes. */
+    /** Reads what has arrived, and returns the number of bytes. */
     #poll() {
         const before = this.#bytesRead;
         this.#child.poll();

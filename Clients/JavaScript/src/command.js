@@ -1,4 +1,7 @@
-// How to start dlock, and what to say if that fails.
+// Finds the dlock program, builds the command line of `dlock serve` (the child process that holds the locks), and makes
+// the errors for a start that fails. The store's URL may have a password, so it goes into the environment, and never
+// into an argument.
+//
 // `process` is the global: in Node, importing it makes the program's standard input non-blocking.
 
 import { spawnSync } from "node:child_process";
@@ -13,10 +16,14 @@ import { IS_DENO } from "./runtime.js";
 /** @import { Command } from "./child.d.ts" */
 
 const INSTALL = "Install dlock 0.5.0 or later, from swift-distributed-locks, on PATH, or set the option `dlock`.";
+/** EX_USAGE: the exit code of a dlock that does not know `serve` or its arguments. */
 const USAGE_EXIT_CODE = 64;
 const PROBE_TIMEOUT_MS = 5000;
 
-/** Deno would ask the user about a file that is usually not there. @param {string} path */
+/**
+ * Whether `path` can be read without a prompt. Deno would ask the user about a file that is usually not there.
+ * @param {string} path
+ */
 function mayRead(path) {
     return !IS_DENO || Deno.permissions.querySync({ name: "read", path }).state === "granted";
 }
@@ -44,6 +51,7 @@ function isDlockOnPath() {
     }
 }
 
+/** Prefers a dlock in this package, then the one on PATH, and then the one in this platform's npm package. */
 function findDlock() {
     try {
         // In a bundle, the folder above this code is not the package's.
@@ -62,7 +70,8 @@ function findDlock() {
 /** @param {string | undefined} url @param {{program?: string, sendsWarnings: boolean}} options @returns {Command} */
 export function serveCommand(url, { program = findDlock(), sendsWarnings }) {
     const args = ["serve", `--owner=${process.pid}`];
-    // With `node -e`, this is an argument of the program, and may be the URL.
+    // The script's name labels the locks in their status. With `node -e`, argv[1] is an argument of the program
+    // instead, and may be the URL.
     const script = process.argv[1] ?? "";
     if (script.startsWith("/") && basename(script)) args.push(`--label=${basename(script)}`);
     // After a chdir, a relative folder must still name the same store.

@@ -9,17 +9,24 @@ import { steadyNow } from "./runtime.js";
  * @typedef {{type: "exit", status: number | string} | {type: "failure", name?: string, message: string}} Message
  */
 
-/** How long the thread may take to answer. In steps, so that a stop of the whole process costs it only one. */
+/**
+ * How long the thread may take to answer: 5 s. Steps are counted instead of time, so that a suspension of the whole
+ * process, as by SIGSTOP, uses up only one step and causes no false timeout.
+ */
 const ANSWER_STEPS = 50;
 const ANSWER_STEP_MS = 100;
 /** How long an answer proves that the thread lives. */
 const ALIVE_MS = 10;
 
 /**
- * The child in Deno, which cannot read a pipe synchronously. A thread owns the pipes, and copies them to shared memory.
+ * Runs `dlock serve`, the child process that holds the locks, under Deno. Writing and polling must work while the event
+ * loop is blocked, but Deno cannot read a pipe synchronously. So a worker thread has the pipes, and copies their bytes
+ * to and from two ring buffers in shared memory. "Owner" means the other side: the thread that uses this object.
+ *
+ * A worker that has died or hangs is reported as a failure, since its silence must not pass for locks that are held.
  *
  * Each side wakes the other with a bell: a shared flag that stays 1 until the woken side clears it. So lines that are
- * written in a row share a wake-up and a write, and none needs the writer's event loop.
+ * written in a row share a wake-up and a write, and are sent even if the writer blocks its event loop next.
  * @implements {Child}
  */
 export class DenoChild {
@@ -31,14 +38,17 @@ export class DenoChild {
         threadBell: sharedCell(),
         ownerBell: sharedCell(),
         isInputClosed: sharedCell(),
+        // Set by the worker when dlock's output has ended. dlock's exit status follows as an "exit" message.
         hasEnded: sharedCell(),
+        // Two questions to the worker, each a pair of counters. It answers a ping at once, which proves that it lives.
+        // It answers a catch-up only after its runtime has polled dlock's output.
         ping: { asked: sharedCell(), answered: sharedCell() },
         catchUp: { asked: sharedCell(), answered: sharedCell() },
     };
     #encoder = new TextEncoder();
     #hasWaitAsync = hasWaitAsync();
     #aliveUntil = -Infinity;
-    /** Whether the thread has ended, or does not answer. */
+    /** Whether the worker itself has ended, or does not answer. */
     #isGone = false;
 
     /** @param {Command} command @param {(report: Report) => void} receive */
@@ -46,8 +56,10 @@ export class DenoChild {
         this.#receive = receive;
         this.#worker = new Worker(new URL(`data:text/javascript,${encodeURIComponent(THREAD_SOURCE)}`), {
             workerData: { command, shared: this.#shared, hasWaitAsync: this.#hasWaitAsync },
-            // By default Deno copies the environment, and asks for that permission. dlock inherits it anyway.
+            // By default Deno copies the environment, and prompts for the right to read it. dlock inherits the
+            // environment anyway.
             env: {},
+            // Otherwise the worker would run the program's preloads.
             execArgv: [],
         });
         this.#worker.on("message", (message) => this.#receiveMessage(message));
@@ -57,7 +69,7 @@ export class DenoChild {
         if (this.#hasWaitAsync) this.#listen();
     }
 
-    /** @param {string} text */
+    /** Drops the text if the worker is gone, which `#giveUp` has reported. @param {string} text */
     write(text) {
         let rest = put(this.#shared.input, this.#encoder.encode(text));
         // The thread empties the ring before it answers.
@@ -70,6 +82,7 @@ export class DenoChild {
         this.#wakeThread();
     }
 
+    /** Reports the output that the worker has copied so far, and checks that the worker lives. */
     poll() {
         const now = steadyNow();
         // The event loop may be blocked, and never deliver the thread's "exit".
@@ -79,6 +92,7 @@ export class DenoChild {
         this.#deliver();
     }
 
+    /** Like `poll`, but first blocks until the worker has read what is in the pipe. */
     catchUp() {
         if (!this.#hasEnded) this.#ask(this.#shared.catchUp);
         this.#deliver();
@@ -115,7 +129,7 @@ export class DenoChild {
         if (hasEnded) this.#receive({ type: "end" });
     }
 
-    /** @param {Message | null} message */
+    /** `null` is the worker's bell where `Atomics.waitAsync` is not used. @param {Message | null} message */
     #receiveMessage(message) {
         this.#answerBell();
         if (message?.type === "exit") this.#receive(message);
@@ -135,6 +149,7 @@ export class DenoChild {
     /** Blocks until the thread has answered. False if it is gone. @param {Question} question */
     #ask({ asked, answered }) {
         if (this.#isGone) return false;
+        // `| 0` wraps around as the 32-bit cell does.
         const round = (Atomics.add(asked, 0, 1) + 1) | 0;
         this.#wakeThread();
         for (let step = 0; step < ANSWER_STEPS; step++) {
@@ -146,7 +161,11 @@ export class DenoChild {
         return false;
     }
 
-    /** A thread that is only slow keeps the input open, until `dispose`. @param {unknown} cause */
+    /**
+     * Reports the worker's failure, once. The worker is not terminated before `dispose`: if it is only slow, it still
+     * keeps dlock's input open, and closing that input would release the locks under running work.
+     * @param {unknown} cause
+     */
     #giveUp(cause) {
         if (this.#isGone) return;
         this.#isGone = true;
@@ -154,7 +173,10 @@ export class DenoChild {
     }
 }
 
-/** `Atomics.waitAsync` is faster than a message. In Deno 2.4 it does not wake the event loop; since 2.9 it does. */
+/**
+ * Whether to ring bells with `Atomics.waitAsync`, which is faster than a message. It does not wake the event loop in
+ * Deno 2.4 and does in 2.9, so versions before 2.9 use messages.
+ */
 function hasWaitAsync() {
     const [major, minor] = Deno.version.deno.split(".").map(Number);
     return major > 2 || minor >= 9;

@@ -23,21 +23,30 @@ const TRY_OPTION_NAMES = ACQUIRE.options.filter((name) => name !== "timeoutMs");
 let hasWarnedOfURL = false;
 
 /**
- * The entry point of the package: the locks of one store, held by a `dlock serve` process. mod.d.ts documents the API.
+ * The entry point of the package: the locks of one store (a folder or a server). mod.d.ts documents the API.
+ *
+ * Each method checks its arguments, and opens a request in the `Session`: the `dlock serve` child process that holds
+ * the locks. The first request starts that process, and so does the next one after its death. A `Call` records the
+ * caller's stack for errors that arise later.
  *
  * `withLock` and `tryAcquire` go through `acquire`, which a subclass may override to change the names. `once`, `lead`
- * and `status` are other requests, and cannot.
+ * and `status` are other requests, and do not go through it.
  * @implements {DeclaredLocks}
  */
 export class Locks {
     #command;
-    /** An explicit `undefined` is usually a variable that is not set. */
+    /**
+     * Whether the URL was an explicit `undefined`. That is usually a variable that is not set, so it gets a warning.
+     */
     #isURLUndefined;
     #isClosed = false;
     /** @type {Session | undefined} */
     #session;
     #warn;
-    /** The methods whose names a subclass does not change, and that have said so. @type {Set<string>} */
+    /**
+     * The methods for which `#warnOfSubclass` has warned.
+     * @type {Set<string>}
+     */
     #warnedMethods = new Set();
 
     /** @param {string | URL} [url] @param {LocksOptions} options */
@@ -71,7 +80,7 @@ export class Locks {
         const request = this.#open(ACQUIRE, new Call(names, new Error()), names, options);
         try {
             const grant = /** @type {Held} */ (await answerTo(request, options.signal));
-            // The grant may have waited in the pipe.
+            // The grant may have waited in the pipe for so long that the lease is already lost.
             request.check();
             return leaseOf(request, grant);
         } catch (error) {
@@ -161,7 +170,7 @@ export class Locks {
         this.#warnOfSubclass("lead");
         const call = new Call(name, new Error());
         const campaign = () => this.#open(LEAD, call, name, options);
-        // The first campaign refuses options that are no object.
+        // A campaign is the request for one term as the leader. The first one refuses options that are no object.
         return keepingAlive(() => leadUntilDone(campaign, { name, signal: options?.signal, warn: this.#warn }, body));
     }
 
@@ -208,7 +217,8 @@ export class Locks {
     }
 
     /**
-     * Tenants whose prefix only `acquire` adds would share one job or election.
+     * Warns once if a subclass overrides `acquire` but not `method`. If `acquire` adds a tenant's prefix to the names,
+     * all tenants would share one job or election.
      * @param {"once" | "lead" | "status"} method
      */
     #warnOfSubclass(method) {
@@ -231,7 +241,7 @@ function setting(value, name) {
     return value;
 }
 
-/** @param {unknown} error @param {Call} call */
+/** Gives a `LockError` the lock's name and the caller's stack. @param {unknown} error @param {Call} call */
 function attributed(error, call) {
     return error instanceof LockError ? call.adopt(error) : error;
 }

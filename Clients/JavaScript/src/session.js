@@ -11,7 +11,13 @@ import { startTimeout } from "./timeout.js";
 /** @import { Hello, Outcome, Refusal, RequestEvent, Warning } from "./protocol.js" */
 /** @typedef {{onHello: (hello: Hello) => void, onWarning: (message: string) => void}} Listener */
 
-/** One `dlock serve` process, and its open requests. */
+/**
+ * One `dlock serve` child process, which holds and renews the locks, and its open requests. The session sends requests
+ * as lines of JSON, and routes each event to the request with its id. The child's first event is `hello`.
+ *
+ * Closing the child's input releases all its locks. So the input stays open until the last request has ended, even
+ * after `close` or a failure. A session that has failed is never used again.
+ */
 export class Session {
     /** @type {"starting" | "ready" | "failed"} */
     #state = "starting";
@@ -25,13 +31,19 @@ export class Session {
     #lastID = 0;
     /** @type {Map<number, Request>} */
     #requests = new Map();
-    /** These wait for `hello`: the time of the start would shorten their deadlines. @type {Map<number, () => void>} */
+    /**
+     * The requests that wait for `hello`. A request carries the current time, from which dlock computes its deadlines,
+     * so sending it during the start would make them earlier.
+     * @type {Map<number, () => void>}
+     */
     #unsent = new Map();
     #clock = new Clock();
     /** An idle session has no timer, which a test runner would report as a leak. @type {NodeJS.Timeout | undefined} */
     #ticker;
+    /** How much suspension of the machine `#clock` had counted at its last report to dlock. */
     #reportedMissed = 0;
     #wasRenewed = false;
+    /** All output from before this time has been read. */
     #caughtUpAt = -Infinity;
     #markExited = () => {};
     /** @type {Promise<void>} */
@@ -56,7 +68,7 @@ export class Session {
         });
     }
 
-    /** Whether it takes new requests. */
+    /** Whether the session takes new requests. */
     get isUsable() {
         return !this.#isClosing;
     }
@@ -105,6 +117,9 @@ export class Session {
         return request;
     }
 
+    /**
+     * Fails the requests that still wait, and awaits releases under way. If no hold is left, also awaits dlock's exit.
+     */
     async close() {
         this.#isClosing = true;
         const { requests } = this;
@@ -120,7 +135,11 @@ export class Session {
         });
     }
 
-    /** @param {() => number} deadline */
+    /**
+     * Whether a lease's deadline has passed. An unread renewal may move the deadline, so the answer is yes only after
+     * the pipe has been emptied, or dlock has failed.
+     * @param {() => number} deadline
+     */
     #hasPassed(deadline) {
         while (true) {
             const now = this.#clock.now();
@@ -152,7 +171,7 @@ export class Session {
         this.#closeInputIfDone();
     }
 
-    /** The open input keeps the locks: through dlock, or through its guard after its death. */
+    /** The open input keeps the locks: through dlock, or after dlock's death through its guard, a helper process. */
     #closeInputIfDone() {
         if (!this.#isClosing || this.#requests.size > 0 || !this.#isInputOpen) return;
         this.#isInputOpen = false;
@@ -166,6 +185,7 @@ export class Session {
         this.#reportClock();
     }
 
+    /** Deadlines are times on this client's clock, so dlock is told that time after a renewal or a suspension. */
     #reportClock() {
         const now = this.#clock.now();
         const isDue = this.#wasRenewed || this.#clock.missed > this.#reportedMissed;

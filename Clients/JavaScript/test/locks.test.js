@@ -1,5 +1,9 @@
 // @ts-nocheck: tests pass wrong types on purpose.
-// The API of `Locks` for plain locks, with a real dlock process.
+// The API of `Locks` for plain locks, with a real dlock process: a lock excludes others until its release, and no
+// error, cancellation or `close` leaks a lock or ends another hold.
+//
+// `storeTest` gives each test a store in a temporary folder, and fails a test that hangs. So a final `withLock` with an
+// empty body checks that the lock is free. Each `store.client()` is a `Locks` with its own dlock process.
 
 import assert from "node:assert/strict";
 import { getEventListeners } from "node:events";
@@ -21,11 +25,13 @@ storeTest("a lock excludes others until its release", async (store) => {
     const locks = store.client();
     const { token, guardToken, signal, check, release } = await locks.acquire("a");
     assert.equal(typeof token, "bigint");
+    // `guardToken` is the fencing token without the configured offset, and this store has none.
     assert.equal(guardToken, token);
     check();
     assert.equal(await locks.tryAcquire("a"), null);
     await assert.rejects(locks.acquire("a", { timeoutMs: 0 }), { name: "LockBusyError", kind: "busy" });
     await assert.rejects(locks.acquire("a", { timeoutMs: 50 }), { name: "LockTimeoutError", kind: "timed_out" });
+    // 2 ** 33 ms is more than one timer of the runtime can wait.
     const next = locks.withLock("a", { timeoutMs: 2 ** 33, holdAtMostMs: 2 ** 33 }, (lease) => lease.token);
     await Promise.all([release(), release()]);
     assert.throws(check, api.LockReleasedError);
@@ -97,7 +103,7 @@ storeTest("a wrong URL fails, and is not shown", async (store) => {
 storeTest("a cancellation at any moment leaks no lock", async (store) => {
     const locks = store.client();
     await assert.rejects(locks.acquire("a", { signal: AbortSignal.abort() }), { name: "AbortError" });
-    // The first round cancels during the start.
+    // The abort comes after more and more turns of the event loop. The first round cancels while dlock starts.
     for (const turns of [0, 0, 1, 4, 16, 64, 256]) {
         const controller = new AbortController();
         const { signal } = controller;

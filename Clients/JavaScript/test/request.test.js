@@ -1,5 +1,9 @@
 // @ts-nocheck: tests pass wrong types on purpose.
-// One request, the ring buffer and the clock, without a dlock process.
+// One request, the ring buffer and the clock, without a dlock process. A `Request` is the client's state of one call to
+// `dlock serve`: no step but an unlimited wait for a lock may hang if dlock is silent, and a loss is final.
+//
+// The tests pass it dlock's events themselves; `HELD` is a grant. Deadlines in events are in seconds, and all other
+// times in milliseconds. dlock gets 15 s for an answer that is due, and 60 s if it may have to start or connect.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -34,6 +38,7 @@ class SilentLink {
 }
 
 test("a start, a try and a wait time out if dlock is silent, and withdraw", async () => {
+    // `undefined`: the request is not sent yet, since dlock is starting. 0: a try. Otherwise a wait with a timeout.
     for (const [timeoutMs, limitMs] of [[undefined, 60_000], [0, 60_000], [2 ** 33, 2 ** 33 + 15_000]]) {
         const link = new SilentLink();
         const request = new Request(link, CALL);
@@ -55,6 +60,7 @@ test("a release times out after 15 s if dlock is silent", async () => {
     await assert.rejects(release, { name: "DlockError" });
 });
 
+// A campaign (`LEAD`) is a wait to become the leader. A job (`ONCE`) is work that runs once in a period.
 test("without a timeout, only a campaign waits for dlock without a limit", () => {
     for (const [operation, limitMs] of [[ONCE, 60_000], [STATUS, 60_000], [CONNECT, 60_000], [LEAD, Infinity]]) {
         const link = new SilentLink();
@@ -68,6 +74,7 @@ test("the release of a job gives dlock the rest of the lease to record the run",
     const request = new Request(link, CALL, ONCE);
     request.receive({ ...HELD, deadline: 25 });
     const release = request.release();
+    // The 25 s that are left of the lease, and 15 s for the answer.
     assert.equal(link.timer.limitMs, 40_000);
     request.receive({ event: "ended" });
     await release;
@@ -82,6 +89,7 @@ test("a renewal moves the deadline, which aborts the signal for good", async () 
     request.check();
     link.time = 2000;
     await until(() => request.signal.aborted);
+    // This renewal comes after the loss, and must change neither the loss nor its reason.
     request.receive({ event: "renewed", deadline: 3, reason: "expired" });
     assert.throws(() => request.check(), { reason: "held_too_long" });
     assert.equal(link.releases, 0);
@@ -130,6 +138,7 @@ test("a lease tells whether the store has confirmed its release", async () => {
 
 test("a ring keeps its bytes when it wraps, and when its counters overflow", () => {
     const ring = createRing();
+    // The counters are 32-bit integers, two bytes before their overflow.
     ring.written[0] = 2 ** 31 - 2;
     ring.read[0] = 2 ** 31 - 2;
     const rest = put(ring, Uint8Array.of(1, 2, 3, 4));
@@ -140,6 +149,7 @@ test("a ring keeps its bytes when it wraps, and when its counters overflow", () 
 
 test("the clock counts a suspension, and never goes back", () => {
     let wall = 0;
+    // The arguments read the steady clock and the wall clock. In a suspension only the wall clock advances.
     const clock = new Clock(() => 7, () => wall);
     wall = 5000;
     assert.equal(clock.now(), 5007);
@@ -149,6 +159,7 @@ test("the clock counts a suspension, and never goes back", () => {
 
 test("a stall between two readings is no suspension", () => {
     let time = 0;
+    // Each reading of the wall clock stalls for 10 s, which the steady clock counts too.
     const clock = new Clock(() => time, () => time += 10_000);
     clock.now();
     assert.equal(clock.missed, 0);

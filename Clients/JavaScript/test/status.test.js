@@ -1,4 +1,8 @@
 // @ts-nocheck: tests pass wrong types on purpose.
+// `Locks.status` and `Locks.connect`, and the refusal of requests that an older dlock does not know.
+//
+// The client talks to a `dlock serve` child process in lines of JSON. `storeTest` gives each test a store in a
+// temporary folder. Some tests replace dlock by a script, whose first line, `hello`, lists the requests that it knows.
 
 import assert from "node:assert/strict";
 import { once } from "node:events";
@@ -24,6 +28,7 @@ storeTest("a status has the holders and waiters, with the types of JavaScript", 
 });
 
 storeTest("a status of more than a megabyte arrives whole, with exact tokens", async (store) => {
+    // Characters of several bytes may be split between two reads. `later` stands for a member of a later release.
     const label = "é🔒".repeat(50);
     const waiters = Array.from({ length: 4000 }, (_, pid) => ({ pid, label, waiting_seconds: 1.005, later: 1 }));
     const status = { holders: [{ token: "18446744073709551615", sequence: "7" }], waiters };
@@ -66,6 +71,7 @@ storeTest("connect gives up on a silent server, and a signal ends it and a statu
 });
 
 storeTest("an older dlock gets no new request, and its locks work", async (store) => {
+    // The script answers by request id. Only the third request, the acquire, may reach it, and gets a grant.
     const { dlock, requests } = store.scriptedAnswers([[], [], [HELD], [], []], { hello: { version: "0.5.0" } });
     const locks = store.warnedClient(dlock);
     const refused = (call) => assert.rejects(call, { kind: "unsupported", message: /Install dlock 0.6.0 or later/ });

@@ -19,7 +19,9 @@ _MAX_LINE_BYTES = 2**24
 
 
 class Channel:
-    """The caller holds the connection's mutex. Each use may raise DescriptorLost.
+    """The child's standard input and output. No byte is lost or sent twice, even after an interrupt.
+
+    The caller holds the connection's mutex. Each use may raise DescriptorLost: the program has closed our descriptors.
 
     It uses socket pairs, not pipes: a shutdown reaches the child even if another process has a copy of the descriptor.
     """
@@ -43,10 +45,11 @@ class Channel:
         return len(self._unsent[0])
 
     def check_input(self) -> None:
+        """Raises DescriptorLost if the program has closed the descriptor of the child's input."""
         self._input.socket()
 
     def is_own(self) -> bool:
-        """Needs no mutex."""
+        """Whether both descriptors still refer to the channel's sockets. Needs no mutex."""
         return self._input.is_own() and self._output.is_own()
 
     def queue(self, line: bytes) -> None:
@@ -57,6 +60,7 @@ class Channel:
         try:
             while self._unsent[0]:
                 lines, sent = self._unsent
+                # `sent` has a count already if an interrupt came between the send and the removal of its bytes.
                 if not sent:
                     sent.extend(map(self._input.socket().send, [lines], [_NO_SIGPIPE]))
                 self._unsent = (lines[sent[0] :], [])
@@ -79,7 +83,7 @@ class Channel:
     def receive(self, handle: Callable[[bytes], None], *, once: bool) -> bool:
         """Handles the waiting lines; after an interrupt, some of them again. Returns False at the end of the output.
 
-        With `once`, it saves the last read, which would find nothing or the end.
+        With `once`, it stops after a short read. That saves one more read, which would find nothing or the end.
         """
         if self._received:
             self._handle_lines(handle)

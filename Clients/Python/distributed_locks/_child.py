@@ -25,6 +25,12 @@ CANNOT_ACQUIRE = "A signal handler or a finalizer cannot acquire a lock. Let oth
 
 
 class Child:
+    """One child process, which holds and renews the locks. A `Request` is one call to it; a `Watch` is a wait for a loss.
+
+    A request whose step raises is withdrawn, so that no lock stays held without a lease. In a fork, the child belongs to
+    the parent process ("inherited"): its leases count as lost, and nothing is released.
+    """
+
     _monitor_class: type[MonitorThread] = MonitorThread
 
     def __init__(self, program: Program) -> None:
@@ -51,10 +57,11 @@ class Child:
         return connection.received_hello and connection.failure is not None and not connection.is_inherited()
 
     def has_store_of(self, other: Child) -> bool:
-        """False in a fork: the parent can leave a block although this process never does."""
+        """Whether both use the same store. False in a fork: the parent can leave a block although this process never does."""
         return not self._connection.is_inherited() and self._connection.program.has_store_of(other._connection.program)
 
     def is_usable(self) -> bool:
+        """Whether the child takes new requests. Raises in a signal handler or finalizer that cannot take the mutex."""
         connection = self._connection
         if connection.closing:
             return False
@@ -65,7 +72,7 @@ class Child:
         return connection.locked(connection.takes_requests)
 
     def acquire(self, request: Request) -> None:
-        """After an exception the caller must call `give_up`."""
+        """Waits for the grant, and checks it unless it has only just been read. After an exception, call `give_up`."""
         self._connection.locked(self._submit, request, self._threads.flush)
         self._threads.wait(request)
         if request.answer is None and not self._connection.is_fresh(request):
@@ -88,6 +95,7 @@ class Child:
         flush()
 
     def check(self, request: Request) -> None:
+        """Raises unless the lock is still held."""
         if self._connection.is_inherited():
             message = f"The lock {request.title} belongs to the parent process. Acquire a lock after the fork."
             raise request.named(LockLostError(message, "forked"))
@@ -98,6 +106,7 @@ class Child:
         request.raise_error()
 
     def _verify(self, request: Request) -> bool:
+        """Brings `request.error` up to date. Returns False if a renewal may still arrive, and the caller must ask again."""
         if self._connection.can_lock():
             return self._connection.locked(self._connection.verify, request)
         if not self._connection.channel.is_own():
@@ -107,7 +116,7 @@ class Child:
         return True
 
     def wait_lost(self, request: Request, timeout: float) -> bool:
-        """The monitor thread enforces the deadline meanwhile."""
+        """Returns True at a loss, and False at the timeout or a release. The monitor thread enforces the deadline meanwhile."""
         watch = Watch(request)
         try:
             if self._must_wait(watch):
@@ -214,7 +223,7 @@ class Child:
         return True
 
     def give_up(self, request: Request, error: BaseException) -> None:
-        """Ends a request whose step has raised `error`, and adds the names to that."""
+        """Ends a request whose step has raised `error`, and adds the names of its locks to the error."""
         self.abandon(request)
         if isinstance(error, LockError) and not error.names:
             request.named(error)

@@ -3,6 +3,9 @@
 Whoever needs an event reads the channel, under the mutex, and wakes the others whose events it finds. So an answer
 usually needs no switch of threads. Each step can be repeated after a KeyboardInterrupt. The monitor thread
 (`_monitor.py`) reads too, and enforces the timeouts.
+
+The child holds and renews the locks. Its first event is `hello`, and its grants and renewals carry a deadline on this
+process's clock. A lease counts as lost at that deadline, but only after the renewals that have arrived are read.
 """
 
 from __future__ import annotations
@@ -31,8 +34,10 @@ clock = partial(time.clock_gettime, getattr(time, "CLOCK_BOOTTIME", time.CLOCK_M
 # With this many unread bytes the channel may have been full. Newer renewals then get some time to follow.
 _BACKLOG_BYTES = 4096
 _BACKLOG_SECONDS = 1.0
+# The pause before an undecided `verify` is repeated, and the longest sleep of a waiter or of the monitor thread.
 RECHECK_SECONDS = 0.005
 TICK_SECONDS = 0.5
+# How long a read counts as current, and how long `read_prompt_answer` waits.
 _FRESH_SECONDS = 0.001
 _PROMPT_MILLISECONDS = 2
 _MAX_UNSENT_BYTES = 2**24
@@ -46,6 +51,7 @@ class Connection:
 
     def __init__(self, program: Program) -> None:
         self.program = program
+        # A function: whether the caller runs in a fork of the process that has made this connection.
         self.is_inherited = current_process().is_parent
         self.mutex = native_mutex()
         self.channel = Channel()
@@ -102,6 +108,7 @@ class Connection:
             self._queue(request.first_line(clock()))
 
     def become_ready(self) -> None:
+        """Sends the requests that have waited for `hello`."""
         self.ready = True
         for request in list(self.requests.values()):
             self._send(request.first_line(clock()))
@@ -163,14 +170,14 @@ class Connection:
         return request.held and now < request.deadline and now < self._read_at + _FRESH_SECONDS
 
     def takes_requests(self) -> bool:
-        """A child that has died since a read just now might as well die after the request."""
+        """Whether the child still works. A current read is not repeated: the child could as well die after the request."""
         if clock() >= self._read_at + _FRESH_SECONDS:
             self.read()
         self.check_input()
         return self.failure is None
 
     def check_input(self) -> None:
-        """If the input is closed, the child releases all locks before its output ends."""
+        """Fails all requests if the program has closed the child's input: the child then releases before its output ends."""
         try:
             self.channel.check_input()
         except DescriptorLost:
@@ -230,6 +237,7 @@ class Connection:
             self._close_request(request)  # A lost lease may never be released, and open requests are limited.
         elif request.deadline < self.monitor_wakes_at:
             self.wake_monitor()
+        # dlock computes deadlines from our clock. A new reading, at most once a second, corrects the delay of earlier ones.
         if kind == "renewed" and clock() >= self._clock_sent_at + 1:
             self._clock_sent_at = clock()
             self._send(b'{"op":"clock","clock":%.6f}\n' % self._clock_sent_at)
@@ -247,7 +255,7 @@ class Connection:
             raise ValueError("The greeting is unknown.")
 
     def _refuse_unknown_ops(self) -> None:
-        """An older dlock would answer them without their id."""
+        """Fails the requests that this dlock does not know. It would answer them without their id."""
         for request in list(self.requests.values()):
             if request.op not in self._ops:
                 request.fail(self.program.lacks(request.op))

@@ -32,7 +32,10 @@ class _Socket(_socket.socket):
 
 
 class Descriptor:
-    """Only `close` closes it. `is_own` and `shut_down` use no global, so they also work at the interpreter's end."""
+    """A socket with a check of its identity. Only `close` closes it; garbage collection does not.
+
+    `is_own` and `shut_down` use no global, so they also work at the interpreter's end.
+    """
 
     _CLOSED = (errno.EBADF, errno.ENOTSOCK)
     _LOST = DescriptorLost
@@ -44,11 +47,12 @@ class Descriptor:
         self._socket.setblocking(blocking)
         self._identify = _identifier(self._socket)
         self._identity = self._identify()
+        # True while the hub, the event loop of gevent or eventlet, waits on this descriptor.
         self.watched_by_hub = False
         current_process().descriptors.add(self)
 
     def socket(self) -> _socket.socket:
-        """The result is for one call, at once."""
+        """Returns the socket, or raises DescriptorLost. Use the result for one call, at once: the check does not last."""
         try:
             if self._identify() == self._identity:
                 return self._socket
@@ -78,7 +82,7 @@ class Descriptor:
             self._socket.close()
 
     def close_in_fork(self) -> None:
-        """A waiting greenlet survives a fork, and closes its descriptors when the hub has let go of them."""
+        """Closes a fork's copy. A waiting greenlet survives a fork, and closes its own once the hub has let go of them."""
         if not self.watched_by_hub:
             self.close()
 
@@ -99,7 +103,7 @@ def socket_pair(*, far_end_blocks: bool = False) -> tuple[Descriptor, Descriptor
 
 
 def _identifier(socket: _socket.socket) -> Callable[[], object]:
-    """The cookie is faster than `fstat`, and keeps the GIL."""
+    """Returns a function that identifies what the fd refers to. The cookie is faster than `fstat`, and keeps the GIL."""
     if sys.platform == "linux":
         cookie = partial(socket.getsockopt, _socket.SOL_SOCKET, _SO_COOKIE, 8)
         try:

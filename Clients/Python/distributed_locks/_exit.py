@@ -1,6 +1,8 @@
-"""Releases all locks at a normal exit.
+"""Releases all locks at a normal exit, but only after the last code that could still work under them.
 
-dlock does that too when its owner has ended. But in a container, the kernel kills it at that moment.
+The child process that holds the locks, `dlock serve`, also releases them when this process has ended. But in a container,
+the kernel kills the child at that moment. So the release runs in two finalizers: the first follows all exit handlers, and
+installs the second, which follows the teardown of the modules.
 """
 
 from __future__ import annotations
@@ -34,7 +36,7 @@ class _AfterExitHandlers:
 
 
 class _AfterModules:
-    """Its finalizer can use no global: they have been cleared."""
+    """Makes the children release and exit, and waits for them. The finalizer can use no global: those have been cleared."""
 
     def __init__(self, children: list[tuple[int, Channel]]) -> None:
         self._children = children

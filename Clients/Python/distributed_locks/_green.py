@@ -1,7 +1,9 @@
 """Keeps the client independent of the patches of gevent and eventlet, which may come before or after the import.
 
 The monitor thread is always a native thread, and the mutexes are native too: no greenlet yields while it holds one. Only a
-caller's wait goes through the hub.
+caller's wait goes through the hub: the event loop in which these libraries run the greenlets of one thread.
+
+"Native" means unpatched, and "green" patched. The monitor thread is the client's background thread.
 """
 
 from __future__ import annotations
@@ -34,7 +36,7 @@ def is_patched() -> bool:
 
 
 def start_in_background(function: Callable[[], None]) -> None:
-    """For the program's own code. After a patch its mutexes are green, so it runs in a greenlet of the caller's hub."""
+    """Runs code of the program, such as log handlers. After a patch its mutexes are green, so it runs in a greenlet."""
     if _gevent_has_patched():
         sys.modules["gevent"].spawn(function)
     elif _eventlet_has_patched():
@@ -44,6 +46,7 @@ def start_in_background(function: Callable[[], None]) -> None:
 
 
 def _original(module: str, name: str) -> Any:
+    """A function of the standard library, as it was before any patch."""
     if _gevent_has_patched():
         return sys.modules["gevent.monkey"].get_original(module, name)
     if _eventlet_has_patched():
@@ -59,7 +62,7 @@ native_poll: Callable[[], Any] = _original("select", "poll")
 
 
 def native_popen() -> type[subprocess.Popen[bytes]]:
-    """gevent's Popen works only in the main thread, and runs the hooks of a fork."""
+    """The unpatched Popen. gevent's works only in the main thread, and runs the hooks of a fork."""
     if is_patched():
         return _unpatched_popen()
     return subprocess.Popen
@@ -67,7 +70,8 @@ def native_popen() -> type[subprocess.Popen[bytes]]:
 
 @functools.cache
 def _unpatched_popen() -> type[subprocess.Popen[bytes]]:
-    # The original class is of no use, since gevent also removes what it needs from its module.
+    # Loads a second copy of `subprocess`. The original class is of no use, since gevent also removes what that class
+    # needs from its module.
     spec: Any = importlib.util.find_spec("subprocess")
     module: Any = importlib.util.module_from_spec(spec)
     spec.loader.exec_module(module)
@@ -122,7 +126,7 @@ _NATIVE = Scheduler()
 
 
 def current_scheduler() -> Scheduler:
-    """A signal handler can run in the hub, which cannot yield."""
+    """How the caller has to wait. A signal handler can run in the hub, which cannot yield, and so waits natively."""
     if "greenlet" not in sys.modules:
         return _NATIVE
     if _gevent_has_patched():

@@ -37,15 +37,16 @@ class Log:
         self.needs_delivery = True
 
     def deliver_soon(self) -> None:
-        """The caller holds no mutex."""
+        """Has the warnings passed to the handlers. The caller holds no mutex, since the handlers may run at once."""
         self.needs_delivery = False
-        if in_uwsgi_master():  # It can fork at any time, so it must have no further thread.
+        if in_uwsgi_master():  # The master can fork at any time, so it must have no further thread.
             self._deliver()
         elif self._turn:
             with suppress(RuntimeError):  # No thread can start. The next warning or the exit delivers.
                 start_in_background(self._deliver)
 
     def finish(self) -> None:
+        """Delivers at the exit, and waits a short time for a delivery that is under way in another thread."""
         self._deliver()
         deadline = time.monotonic() + _EXIT_SECONDS
         while not self._turn and time.monotonic() < deadline:

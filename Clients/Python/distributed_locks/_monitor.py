@@ -66,6 +66,7 @@ class MonitorThread:
         self._close()
 
     def _monitor_child(self) -> None:
+        """Starts the child, and ticks until the child is no longer needed."""
         connection = self._connection
         try:
             self._process = connection.program.start(self._popen, connection.channel)
@@ -79,7 +80,7 @@ class MonitorThread:
         self._deliver_warnings()
 
     def _deliver_warnings(self) -> None:
-        """Under gevent or eventlet the next caller delivers the warnings instead, since this thread has no hub."""
+        """Under gevent or eventlet the next caller delivers instead, since this thread has no hub (their event loop)."""
         if self._connection.log.needs_delivery and not is_patched():
             self._connection.log.deliver_soon()
 
@@ -91,7 +92,9 @@ class MonitorThread:
             self._connection.fail(failure, cause)
 
     def _outlast_leases(self) -> None:
-        """Work may still run under the lost leases, and closing the input would release their locks."""
+        """Waits until all lost leases are released. Work may still run under them, and closing the input would free their
+        locks.
+        """
         connection = self._connection
         while True:
             with connection.mutex:
@@ -139,6 +142,7 @@ class MonitorThread:
         return bool(connection.requests) or (connection.failure is None and not connection.closing)
 
     def _watch_start(self, process: subprocess.Popen[bytes], elapsed: float) -> None:
+        """Waits for the child's first event, `hello`. Fails the connection if the child exits first, or takes too long."""
         connection = self._connection
         self._start_timeout -= elapsed
         if connection.failure is not None:
@@ -153,6 +157,7 @@ class MonitorThread:
                 connection.fail(connection.program.exited_at_start(process.returncode))
 
     def _watch(self, request: Request, now: float, elapsed: float) -> None:
+        """Counts down the time for dlock's answer, unless dlock may still be recording a job's run. Enforces the deadline."""
         connection = self._connection
         if connection.ready and not request.is_recording(now):
             request.pass_time(elapsed)
@@ -162,6 +167,7 @@ class MonitorThread:
 
     def _sleep(self) -> None:
         connection = self._connection
+        # The socket was full, so the next tick comes soon to send the rest.
         if connection.channel.unsent_bytes:
             self._wait_for_wakeup(2 * RECHECK_SECONDS)
         else:

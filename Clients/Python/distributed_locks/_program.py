@@ -1,4 +1,7 @@
-"""Finds and starts `dlock serve`."""
+"""Finds and starts `dlock serve`, the child process that holds the locks, and makes the errors for a failed start.
+
+The store's URL may have a password, so it goes into the environment, and never into an argument.
+"""
 
 from __future__ import annotations
 
@@ -22,6 +25,8 @@ _BUNDLED = os.path.join(os.path.dirname(os.path.abspath(__file__)), "bin", "dloc
 
 
 class Program:
+    """Which dlock to run, and for which store. Without a path, the dlock in the wheel is preferred to the one on PATH."""
+
     def __init__(self, path: str | None, url: str | None) -> None:
         if path is None:
             path = _BUNDLED if os.path.exists(_BUNDLED) else "dlock"
@@ -35,6 +40,7 @@ class Program:
         return self._url == other._url and self._folder == other._folder
 
     def start(self, popen: type[subprocess.Popen[bytes]], channel: Channel) -> subprocess.Popen[bytes]:
+        """Starts the child on the far ends of `channel`. The child releases its locks when `--owner`, this process, ends."""
         environment = dict(os.environ)
         if self._url is not None:
             environment["DLOCK_STORE"] = self._url
@@ -76,6 +82,7 @@ class Program:
         return DlockError(f"{self._path} {problem}. {_INSTALL}")
 
     def lacks(self, op: str) -> LockError:
+        """The error for a request that this dlock does not know."""
         return unsupported(
             f"{self._path} is too old for {op}(), which needs dlock 0.6.0 or later. Install the wheel of "
             "swift-distributed-locks, which contains one; or put one on PATH; or pass Locks(dlock=...)."
@@ -88,6 +95,7 @@ class Program:
 
 
 def _label() -> str:
+    """The name of the script, which a lock's status shows beside the holder."""
     folder, script = os.path.split(sys.argv[0] if sys.argv else "")
     if script == "__main__.py":
         script = os.path.basename(folder)

@@ -6,6 +6,9 @@
        └────────────────────────────────┘
 
 A loss is final, but ends nothing: the work may still run. After a KeyboardInterrupt, each step can be repeated.
+
+A request is one call to `dlock serve`, the child process that holds the locks; `apply` takes that child's events. This
+class is an acquire. Subclasses, such as that for jobs, override its class attributes and hooks.
 """
 
 from __future__ import annotations
@@ -26,7 +29,7 @@ ANSWER_TIMEOUT = 15.0
 START_TIMEOUT = 60.0
 NO_ANSWER = "dlock does not answer. See whether its process is stopped."
 CHANNEL_CLOSED = "this program has closed the descriptors that lead to dlock"
-_MAX_MARGIN_SECONDS = 5.0  # Of hold_at_most.
+_MAX_MARGIN_SECONDS = 5.0  # The work must end a third of hold_at_most early, but at most this much.
 
 _ids = itertools.count(1)
 _Error = TypeVar("_Error", bound=LockError)
@@ -77,7 +80,7 @@ class Request:
         self.deadline = math.inf
         self.error: LockError | None = None
         self.abandoned = False
-        self.observers: set[Callable[[], None]] = set()  # They are woken too, and also when the release begins.
+        self.observers: set[Callable[[], None]] = set()  # Waits for a loss. The start of the release wakes them too.
 
     @property
     def title(self) -> str:
@@ -128,7 +131,7 @@ class Request:
         self._task = task
 
     def is_recording(self, now: float) -> bool:
-        """Whether the answer to the release can rightly be late: dlock retries the mark of a job while the lease lasts."""
+        """Whether the answer to the release can rightly be late: dlock retries recording a job's run while the lease lasts."""
         return False
 
     def first_line(self, clock: float) -> bytes:
@@ -151,7 +154,7 @@ class Request:
                 wake()
 
     def apply(self, event: dict[str, Any]) -> None:
-        """Applying the latest events a second time changes nothing."""
+        """Applies an event of dlock. Applying the latest events a second time changes nothing."""
         kind = event["event"]
         if kind == "held":
             self._set_deadline(event)
@@ -189,7 +192,7 @@ class Request:
             self.fail(DlockError(NO_ANSWER))
 
     def fail(self, error: LockError) -> None:
-        """The first error stays."""
+        """Makes a held request lost, and ends any other. The first error stays."""
         if self.error is None and self._phase is not _OVER:
             self.error = error
         self._phase = _LOST if self._phase in (_HELD, _LOST) else _OVER
@@ -222,6 +225,7 @@ class Request:
         return encode_options({}, self.options, self.option_names)
 
     def _answer_timeout(self) -> float:
+        """Seconds until dlock counts as stopped. A try (timeout 0) may have to wait for a start or a new connection."""
         timeout: float | None = self.options.get("timeout")
         if timeout is None:
             return math.inf
@@ -259,6 +263,7 @@ class Request:
             self.fail(error_from(event["error"], event))
         elif self._phase is _RELEASING or self._phase is _OVER:
             self.end()
+        # An end that was not asked for, and has no error, means that dlock's input was closed.
         elif self._phase is _WAITING:
             self.fail(DlockError(f"The request has failed: {CHANNEL_CLOSED}. Try again."))
         else:

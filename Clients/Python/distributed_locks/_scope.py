@@ -1,4 +1,8 @@
-"""The results of `Locks.lock` and `Locks.once`, which hold a lock for one block."""
+"""The results of `Locks.lock` and `Locks.once`, which hold a lock for one block.
+
+Entering the block sends the request, and leaving it releases the lock. A scope has one request, and so serves one block.
+`enter_block` records the block, for the warning that a thread or task waits for its own lock.
+"""
 
 from __future__ import annotations
 
@@ -77,7 +81,11 @@ class LockScope(_Scope[Request]):
 
 
 class OnceScope(_Scope[JobRequest]):
-    """The result of `Locks.once`, for one `with` or `async with` statement."""
+    """The result of `Locks.once`, for one `with` or `async with` statement.
+
+    Entering gives a `Run` if the job is due, and None if it is done or its lock is busy. Leaving reports how the run has
+    ended.
+    """
 
     _method = "once"
     _run: Run | None = None
@@ -102,11 +110,11 @@ class OnceScope(_Scope[JobRequest]):
             await self._run.__aexit__(kind, raised, traceback)
 
     def _begin(self, child: Child, request: JobRequest) -> Run | None:
-        if request.answer is not None:
+        if request.answer is not None:  # An answer without a grant: there is nothing to run.
             return None
         self._run = Run(child, request)
         enter_block(child, request)
-        request.outcome = None
+        request.outcome = None  # The body starts. Until it ends, a release counts as an interruption.
         return self._run
 
     def _set_outcome(self, raised: BaseException | None) -> None:

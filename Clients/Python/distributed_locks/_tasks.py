@@ -1,4 +1,8 @@
-"""How asyncio tasks wait for an answer of the child process, `dlock serve`: their event loop reads its output."""
+"""How asyncio tasks wait for an answer of the child process, `dlock serve`: their event loop reads its output.
+
+Other threads and loops read the same output, under the connection's mutex. So a task can be woken from any thread. It waits
+for a `Request` (an acquire or release), or for a `Watch` (the loss of a lease).
+"""
 
 from __future__ import annotations
 
@@ -24,7 +28,7 @@ def require_asyncio(request: Request) -> None:
 
 
 class WaitingTasks:
-    """Each event loop that has waited once reads from then on."""
+    """The tasks that wait for one child. Each event loop that has waited once reads from then on."""
 
     def __init__(self, connection: Connection) -> None:
         self._connection = connection
@@ -47,7 +51,7 @@ class WaitingTasks:
         self._flushing_loop = loop
 
     def read_in(self, loop: asyncio.AbstractEventLoop) -> None:
-        """The caller holds the mutex."""
+        """Makes `loop` read the child's output, unless it does already. The caller holds the mutex."""
         if id(loop) in self._readers or self._connection.output_ended:
             return
         try:
@@ -71,7 +75,7 @@ class WaitingTasks:
 
 
 class _LoopReader:
-    """Only its loop keeps it alive."""
+    """Reads a copy of the output's descriptor in one loop. Only that loop keeps the reader alive, and so the copy open."""
 
     def __init__(self, loop: asyncio.AbstractEventLoop, connection: Connection) -> None:
         self._loop = loop
@@ -86,7 +90,8 @@ class _LoopReader:
         if self._connection.is_inherited():
             return
         self._connection.locked(self._read_once)
-        # The loop would not have called this if the program had replaced the reader of that fd.
+        # Removing is safe even if the fd was reused: had the program added its own reader, the loop would not have
+        # called this one.
         if self._connection.output_ended or not self._output.is_own():
             self._loop.remove_reader(self._fd)
 

@@ -1,4 +1,9 @@
-"""How threads and greenlets wait for an answer of the child process, `dlock serve`: one of them reads for all."""
+"""How threads and greenlets wait for an answer of the child process, `dlock serve`: one of them reads for all.
+
+Waiters stand in a line. The first one polls the child's output and a `Doorbell`, by which other threads wake it; the others
+sleep on a queue each. When the first one leaves, it must wake the next, or nobody in the line would read. A waiter waits
+for a `Request` (an acquire or release), or for a `Watch` (the loss of a lease).
+"""
 
 from __future__ import annotations
 
@@ -19,14 +24,18 @@ from ._watch import Watch
 
 
 class WaitingThreads:
-    """All native threads wait in one line. The greenlets of each hub have their own."""
+    """All native threads wait in one line. The greenlets of each hub (event loop of gevent or eventlet) have their own."""
 
     def __init__(self, connection: Connection) -> None:
         self._connection = connection
         self._lines: dict[int | None, _Line] = {}
 
     def flush(self) -> None:
-        """The caller holds the mutex, and waits next. A thread with the only open request is in nobody's way."""
+        """Sends the queued lines. The caller holds the mutex, and waits next.
+
+        A native thread with the only open request is in nobody's way, so it waits briefly for the answer with the mutex
+        held.
+        """
         connection = self._connection
         connection.flush()
         if len(connection.requests) == 1 and connection.ready and current_scheduler().thread is None:
@@ -65,6 +74,7 @@ class WaitingThreads:
                 del self._lines[thread]
 
     def _next_sleep(self, request: Request | Watch, scheduler: Scheduler, has_slept: bool) -> Callable[[float], None] | None:
+        """Returns the function to sleep in once the mutex is released, or None if the request has its answer."""
         if has_slept:
             request.on_change(nothing)
             self._connection.read(once=True)
@@ -135,6 +145,7 @@ class _Line:
         return self._doorbell
 
     def _call(self, calls: SimpleQueue[None], thread: int | None) -> None:
+        """Wakes a waiter that is not first. Only its own thread may use a greenlet's queue, so others ask the first waiter."""
         if thread is None or thread == get_native_id():
             calls.put(None)
         elif self._doorbell is not None:

@@ -22,7 +22,9 @@ _POLL_SECONDS = 0.001
 
 
 class PausingMonitorThread(MonitorThread):
-    """A held lease needs no monitor thread: `check` reads the channel itself."""
+    """Pauses by blocking on a queue, without the GIL. A held lease needs no monitor thread: `check` reads the channel
+    itself.
+    """
 
     def __init__(self, connection: Connection, on_close: Callable[[], None]) -> None:
         super().__init__(connection, on_close)
@@ -62,10 +64,16 @@ class PausingMonitorThread(MonitorThread):
             self._resumes.get()
 
     def _has_no_work(self) -> bool:
+        """Whether the thread may pause: it has nothing to send, and need not end the child."""
         return self._is_needed() and not self._connection.channel.unsent_bytes
 
 
 class MasterChild(Child):
+    """The `dlock serve` child of a uWSGI master. Each call resumes the monitor thread, and pauses it before it returns.
+
+    The thread keeps running while any request needs its timers.
+    """
+
     _monitor_class = PausingMonitorThread
     _monitor: PausingMonitorThread
 
@@ -75,7 +83,7 @@ class MasterChild(Child):
 
     async def acquire_async(self, request: Request) -> None:
         await super().acquire_async(request)
-        asyncio.get_running_loop().call_soon(self._monitor.pause)  # By then, a block has bound its task.
+        asyncio.get_running_loop().call_soon(self._monitor.pause)  # By then, an `async with` has set its task.
 
     def release(self, request: Request) -> None:
         super().release(request)

@@ -1,4 +1,7 @@
-"""A store in a temporary folder, and a dlock that records its process id."""
+"""The fixture of the Python client's tests: a store in a temporary folder, and two clients with a real dlock each.
+
+A client holds its locks through a `dlock serve` process (the child), which a background thread (the monitor) watches.
+"""
 
 import faulthandler
 import json
@@ -23,7 +26,9 @@ from distributed_locks._log import current_log
 from distributed_locks._monitor import running_monitors
 
 DLOCK = os.environ.get("DLOCK", "dlock")
+# Seconds until a wait counts as a hang.
 WAIT = 120
+# The start of each program of `run_program`. `outcome` gives "ok", or the reason or kind of the call's LockError.
 PRELUDE = """
 import json, os, signal, subprocess, sys, threading, time
 from distributed_locks import *
@@ -93,6 +98,8 @@ def exists(pid):
 
 
 class LocksTest(unittest.TestCase):
+    """`locks` is the client under test; its dlock is a wrapper that records its pid and arguments. `rival` competes with it."""
+
     python = sys.executable
 
     def setUp(self):
@@ -125,11 +132,12 @@ class LocksTest(unittest.TestCase):
         self.addCleanup(patch.stop)
 
     def stop_ticks(self):
-        """A missed wake-up then hangs the test, where a tick would hide it."""
+        """Turns off the client's periodic polls. A missed wake-up then hangs the test, where a poll would hide it."""
         self.patch("_monitor.TICK_SECONDS", 10 * WAIT)
         self.patch("_threads.TICK_SECONDS", 10 * WAIT)
 
     def child(self):
+        """The pid of the latest dlock that `locks` has started."""
         return int((self.folder / "dlock.pid").read_text())
 
     def wait_for_monitors_to_end(self):

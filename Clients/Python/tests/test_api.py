@@ -1,4 +1,8 @@
-"""The synchronous API of `Locks`: its kinds of locks, its options and its errors."""
+"""The synchronous API of `Locks`: its kinds of locks, its options and its errors.
+
+A lock excludes others until its block ends, and a refused request ends no other hold. `locks` and `rival` are two clients
+of one temporary store, each with its own `dlock serve` child process; `assert_held` checks that `rival` cannot get a lock.
+"""
 
 import math
 import os
@@ -51,6 +55,7 @@ class APITests(LocksTest):
                 self.assertEqual(one.resource, "2")
 
     def test_the_environment_gives_the_store_and_the_offset(self):
+        """`token` is the fencing token with the offset added, and `guard_token` the store's own."""
         environment = mock.patch.dict(os.environ, DLOCK_STORE=self.store, DLOCK_TOKEN_OFFSET="1000")
         with environment, Locks(dlock=DLOCK) as locks, locks.lock("a") as lease:
             self.assertEqual(lease.token, lease.guard_token + 1000)
@@ -88,6 +93,7 @@ class APITests(LocksTest):
             self.assertRaises(InvalidRequestError, self.locks.try_acquire, "a", timeout=1)
 
     def test_a_request_that_is_larger_than_the_channel_is_answered(self):
+        """400 kB do not fit into the socket to dlock. With its polls off, the client must be woken to send the rest."""
         self.stop_ticks()
         self.locks.acquire("a").release()
         self.assertRaises(InvalidRequestError, self.locks.acquire, ["x" * 200] * 2000)

@@ -1,4 +1,8 @@
-"""Locks in asyncio tasks: their order, cancellation, and loss."""
+"""Locks in asyncio tasks: their order, cancellation, and loss.
+
+A cancelled task leaks no lock. A loss cancels the `async with` block, which raises LockLostError instead of the
+cancellation. "The child" is the `dlock serve` process that holds the locks, so killing it loses them.
+"""
 
 import asyncio
 import functools
@@ -15,6 +19,7 @@ from .support import DLOCK, WAIT, LocksTest
 
 
 def in_loop(test):
+    """Runs an async test in a new loop. The client's periodic polls are off, so that a missed wake-up hangs the test."""
     @functools.wraps(test)
     def run(self):
         self.stop_ticks()
@@ -40,6 +45,7 @@ class AsyncioTests(LocksTest):
 
     @in_loop
     async def test_the_loop_runs_while_the_program_starts(self):
+        """Only the loop opens the gate, so a start of dlock that blocked the loop would hang."""
         gate = threading.Event()
         popen = subprocess.Popen
 
@@ -110,6 +116,7 @@ class AsyncioTests(LocksTest):
 
     @in_loop
     async def test_no_cancellation_outlives_the_blocks(self):
+        """Two losses cancel one task. No cancellation may be left after the blocks, whether or not the body awaits."""
         for waits in (True, False):
             with self.assertRaises(LockLostError):
                 async with self.locks.lock("a"), self.locks.lock("b"):
@@ -136,6 +143,7 @@ class AsyncioTests(LocksTest):
 
     @in_loop
     async def test_a_deadline_cancels_the_block_without_the_child(self):
+        """The child is stopped and reports nothing. The client's background thread finds the deadline passed on its clock."""
         self.patch("_monitor.TICK_SECONDS", 0.01)
         with self.assertRaises(LockLostError) as caught:
             async with self.locks.lock("a", hold_at_most=3600):

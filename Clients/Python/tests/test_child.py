@@ -1,4 +1,8 @@
-"""The client when its `dlock` process cannot start, stops, dies, or is closed."""
+"""The client when its `dlock` process cannot start, stops, dies, or is closed.
+
+That child process holds the locks. No call may hang on it, and no lock may become free while work can still run under it.
+`assert_held` and `assert_becomes_free` ask a second client; `stop_ticks` turns off polls that would hide a missed wake-up.
+"""
 
 import asyncio
 import os
@@ -35,6 +39,7 @@ class ChildTests(LocksTest):
             self.open(self.script("silent", "read line")).acquire("a")
 
     def test_a_stopped_child_hangs_no_call_and_leaks_no_lock(self):
+        """Each call times out. The last acquire shows that the child, once it continues, keeps none of the three locks."""
         lease = self.locks.acquire("a")
         self.patch("_request.ANSWER_TIMEOUT", 0.01)
         self.patch("_request.START_TIMEOUT", 0.01)
@@ -46,6 +51,7 @@ class ChildTests(LocksTest):
         self.locks.acquire(["a", "b", "c"]).release()
 
     def test_a_death_ends_leases_and_waits_but_frees_nothing_early(self):
+        """The lease is lost at once, but a helper process of the dead child keeps "a" until the program releases it."""
         self.stop_ticks()
         lease = self.locks.acquire("a")
         first = self.child()
@@ -81,6 +87,7 @@ class ChildTests(LocksTest):
         wait_until(lambda: not exists(self.child()))
 
     def test_dropped_locks_leave_nothing_after_the_last_release(self):
+        """The `Locks` object is collected while its lease is held. Its thread, child and descriptors go with the release."""
         descriptors = len(os.listdir("/dev/fd"))
         lease = Locks(self.store, dlock=self.dlock).acquire("a")
         self.assertTrue(self.status("a")["held"])
@@ -90,6 +97,7 @@ class ChildTests(LocksTest):
         self.assertLessEqual(len(os.listdir("/dev/fd")), descriptors)
 
     def test_a_program_exits_without_close_and_holds_until_then(self):
+        """The exit handler still finds both locks held, also that of a daemon thread."""
         words = self.run_program("""
             import atexit
             atexit.register(lambda: print(locks.try_acquire("a"), locks.try_acquire("b")))

@@ -1,4 +1,9 @@
-"""The test plays the child, on a clock that it moves."""
+"""How the client handles the events of `dlock serve`, the child process that holds its locks: deadlines, losses and errors.
+
+A lease is lost at its deadline, for good, unless a renewal has arrived by the time of the check. No process or thread runs:
+the test writes the child's events (`emit`), runs the background thread's step (`tick`), and sets the clock, in seconds.
+Each test begins with a lock that is held until 10. A job is the request of `Locks.once`; its mark is the record of its run.
+"""
 
 import json
 import unittest
@@ -54,6 +59,7 @@ class ConnectionTests(unittest.TestCase):
         self.assertEqual(self.state_at(10), "expired")
 
     def test_unread_renewals_count_and_get_one_clock(self):
+        """The client answers renewals with its clock, at most once a second. An unknown event is ignored."""
         self.emit("renewed", deadline=20)
         self.emit("of_a_later_release")
         self.emit("renewed", deadline=30)
@@ -62,6 +68,7 @@ class ConnectionTests(unittest.TestCase):
         self.assertEqual([json.loads(line) for line in sent[1:]], [{"op": "clock", "clock": 25}])
 
     def test_a_renewal_may_follow_a_full_channel(self):
+        """After 4096 unread bytes the socket may have been full, so the child gets 1 s to send a newer renewal."""
         self.emit("renewed", times=100, deadline=20)
         self.assertEqual(self.state_at(50), "undecided")
         self.emit("renewed", deadline=60)
@@ -73,6 +80,7 @@ class ConnectionTests(unittest.TestCase):
         self.assertEqual(self.state_at(51), "expired")
 
     def test_a_blocked_owner_does_not_use_up_the_time_for_a_release(self):
+        """The child has 15 s to answer. The jump to 1000, as if this process had been blocked, counts as only 1 s."""
         self.connection.release(self.request)
         for self.now in range(1000, 1015):
             self.assertIsNone(self.request.error)
@@ -112,6 +120,7 @@ class ConnectionTests(unittest.TestCase):
         self.assertEqual(json.loads(sent), {"op": "release", "id": self.request.id, "outcome": "failed"})
 
     def test_the_release_of_a_job_may_take_as_long_as_its_lease(self):
+        """The 15 s for the answer begin to count at the deadline: until then dlock may retry to record the run."""
         self.start_job(deadline=100)
         self.connection.release(self.request)
         for self.now in range(1, 114):

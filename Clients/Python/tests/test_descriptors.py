@@ -1,4 +1,12 @@
-"""The program forks from C, or closes the client's file descriptors and reuses them."""
+"""The program forks from C, or closes the client's file descriptors and reuses them.
+
+The client talks over sockets to `dlock serve`, the child process that holds its locks. It must never read, write or close
+an fd that the program has reused, and a fork must neither use nor release its parent's locks. A fork from C, as in uWSGI,
+runs none of Python's fork hooks. The monitor thread is the client's background thread.
+
+Each test runs a program in a new interpreter, and compares the words that it prints. There, `outcome(call)` is "ok", or the
+reason or kind of the LockError, and `is_free` tries the lock from another process.
+"""
 
 import textwrap
 
@@ -86,6 +94,7 @@ class DescriptorTests(LocksTest):
         self.assertEqual(words, ["True"])
 
     def test_no_thread_of_a_uwsgi_master_wants_the_gil_between_its_calls(self):
+        """A fork hangs if another thread waited for the GIL at that moment. Only an async block keeps the monitor running."""
         words = self.run_program("""
             be_uwsgi_master()
             sys.modules["distributed_locks._monitor"].TICK_SECONDS = 0.001
@@ -127,7 +136,7 @@ class DescriptorTests(LocksTest):
         self.assertEqual(words, ["True", "dlock_ended", "ok"])
 
     def test_reused_fds_are_left_alone(self):
-        for cookie in ("57", "-1"):  # Without the cookie, a socket is known by its inode.
+        for cookie in ("57", "-1"):  # 57 is SO_COOKIE. With an invalid option, a socket is known by its inode.
             words = self.run_program(f"""
                 sys.modules["distributed_locks._descriptor"]._SO_COOKIE = {cookie}
                 lease = locks.acquire("a")
@@ -170,6 +179,7 @@ class DescriptorTests(LocksTest):
         self.assertEqual(words, ["True", "ok"])
 
     def test_the_loss_of_any_one_descriptor_is_noticed_or_harmless(self):
+        """The channel leads to dlock, so its loss ends the lease. The doorbell only wakes waiting threads, and is replaced."""
         words = self.run_program("""
             for name in ("channel._input", "channel._output", "doorbell._output", "doorbell._bell", "doorbell._button"):
                 with Locks(STORE, dlock=DLOCK) as locks:

@@ -1,4 +1,12 @@
-"""Nothing stays open for ever, and nothing is released early."""
+"""Unusual endings: the client's thread fails, an event loop is closed, a lease is dropped, or the interpreter exits.
+
+Nothing stays open for ever, which would block others. No lock is released while code may still work under it.
+
+The child is the `dlock serve` process that holds the locks, and its owner is the Python process. The monitor is the
+client's background thread: it starts the child, and checks all open requests in each pass (a tick). A block is the body of
+a `with` or `async with` on a lock. `locks` and `rival` are two clients of one store; `child()` is the pid of the former's
+child.
+"""
 
 import asyncio
 import gc
@@ -17,6 +25,7 @@ class FailedMonitorThreadTests(LocksTest):
         self.locks._child._connection.wake_monitor()
 
     def test_a_failure_at_the_start_fails_the_request_with_its_cause(self):
+        """The monitor thread calls Popen. Its unexpected error must reach the caller, without the advice to install dlock."""
         failure = AssertionError("no processes")
         with mock.patch.object(subprocess, "Popen", side_effect=failure), self.assertRaises(DlockError) as caught:
             self.locks.acquire("a")
@@ -33,7 +42,7 @@ class FailedMonitorThreadTests(LocksTest):
         self.assertRaisesRegex(DlockError, "from outside", waiter.result)
         self.assertRaisesRegex(LockLostError, "from outside", first.check)
         self.wait_for_waiters("a", 0)
-        self.locks.acquire("c").release()
+        self.locks.acquire("c").release()  # Starts a second child, while the first keeps "a" and "b".
         self.assert_held("a")
         self.assertRaises(LockLostError, first.release)
         self.assert_becomes_free("a")
@@ -55,11 +64,14 @@ class ClosedLoopTests(LocksTest):
         super().setUp()
         self.patch("_monitor.TICK_SECONDS", 0.01)
         self.loop = asyncio.new_event_loop()
-        self.loop.set_exception_handler(lambda *_: None)  # A pending task is destroyed.
+        self.loop.set_exception_handler(lambda *_: None)  # Silences asyncio's report that a pending task is destroyed.
         self.addCleanup(self.loop.close)
 
     def close_loop_and_wait_for_the_monitor_thread(self):
-        """The wait of another task ends in the same pass."""
+        """Closes the loop, and returns once the monitor thread has dealt with that.
+
+        One tick ends all requests of the loop's pending tasks. So an extra waiter shows that tick by leaving its queue.
+        """
         self.addCleanup(self.rival.acquire("busy").release)
         self.waiter = self.loop.create_task(self.locks.acquire_async("busy"))
         self.loop.run_until_complete(asyncio.to_thread(self.wait_for_waiters, "busy", 1))
@@ -75,7 +87,7 @@ class ClosedLoopTests(LocksTest):
                 await asyncio.Event().wait()
 
         self.task = self.loop.create_task(work())
-        lease = self.loop.run_until_complete(entered)
+        lease = self.loop.run_until_complete(entered)  # The loop is stopped from here on, but not closed.
         self.assert_held("a")
         self.close_loop_and_wait_for_the_monitor_thread()
         self.assert_becomes_free(["a", "b"])
@@ -95,6 +107,7 @@ class ClosedLoopTests(LocksTest):
         lease.release()
 
     def test_a_block_that_a_finished_task_has_passed_on_outlives_the_loop(self):
+        """The task that has entered the block is done. The exit stack has the block, and leaves it in another loop."""
         stack = AsyncExitStack()
         lease = self.loop.run_until_complete(stack.enter_async_context(self.locks.lock("a")))
         self.close_loop_and_wait_for_the_monitor_thread()
@@ -105,24 +118,35 @@ class ClosedLoopTests(LocksTest):
 
 class DroppedLeaseTests(LocksTest):
     def test_a_lease_that_has_run_out_leaves_no_request_and_another_stays(self):
+        """Both leases are dropped unreleased. The request for "a" must go when its time is up, and "kept" must stay held."""
         self.locks.acquire("kept")
         wait_until(self.acquire_briefly)
         gc.collect()
         requests = self.locks._child._connection.requests
         wait_until(lambda: len(requests) == 1)
         self.assert_held("kept")
-        next(iter(requests.values())).abandon()
+        next(iter(requests.values())).abandon()  # Cleanup: has the monitor thread release "kept".
 
     def acquire_briefly(self):
         try:
             return self.locks.acquire("a", hold_at_most=0.3, timeout=WAIT)
-        except LockLostError:  # The machine has stalled.
+        except LockLostError:  # The time was up before `acquire` returned, so `wait_until` retries.
             return None
 
 
 class ExitTests(LocksTest):
+    """Each test runs a program in a new interpreter, and gets the words that it prints.
+
+    There, `outcome(call)` is "ok", or the reason or kind of the LockError, and `is_free` tries the lock from another
+    process.
+    """
+
     def ends_before_its_owner(self, text):
-        """Whether the owner has ended and reaped its child by the time of its last finalizer."""
+        """Runs the source `text`, and returns whether the child was ended and reaped before the program's last finalizer.
+
+        The client releases in the finalizer of an underscored attribute of `sys`. Python clears those first, so `Last` runs
+        later.
+        """
         last_finalizer = """
             class Last:
                 def __del__(self, waitpid=os.waitpid, no_hang=os.WNOHANG, write=os.write, no_child=ChildProcessError):
@@ -165,6 +189,9 @@ class ExitTests(LocksTest):
         self.assertEqual(self.run_program(program, before_import), ["ok", "False", "held"])
 
     def test_clearing_the_exit_handlers_releases_nothing(self):
+        """`_run_exitfuncs` runs the handlers and drops them, as an exit does. The client must notice that the program goes
+        on.
+        """
         words = self.run_program("""
             import atexit
             lease = locks.acquire("a")

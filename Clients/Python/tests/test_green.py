@@ -1,4 +1,12 @@
-"""gevent and eventlet, if this Python has them. The soak takes them from the environment of the host tests."""
+"""The client under the patches of gevent and eventlet: a waiting greenlet lets others run, and misses no wake-up.
+
+Each test runs a program in a new interpreter. There, `green` is the library, `outcome(call)` is "ok", or the reason or kind
+of the LockError, and `is_free` tries the lock from another process. Of the waiting greenlets, the first reads dlock's
+output for all. The hub is the library's event loop, and the monitor thread is the client's native background thread.
+
+If this Python lacks a library, its tests are skipped. The long test run (DLOCK_SOAK) uses the Python of .venv-hosts
+instead.
+"""
 
 import importlib.util
 import os
@@ -26,7 +34,10 @@ class Green:
         super().setUp()
 
     def assert_prints(self, expected, text):
-        """Patches before the import, after it, and after a first lock. Without ticks, a missed wake-up hangs."""
+        """Runs `text` three times: patched before the import, after it, and after a first lock.
+
+        The client's periodic polls (ticks) are off, so that a missed wake-up hangs.
+        """
         patch = PATCHES[self.library]
         no_ticks = "for name in ('_monitor', '_threads'): sys.modules[f'distributed_locks.{name}'].TICK_SECONDS = 10 * WAIT\n"
         text = textwrap.dedent(text)
@@ -61,6 +72,7 @@ class Green:
         """)
 
     def test_greenlets_and_native_threads_take_turns(self):
+        """Six workers hold the lock ten times each. Overlapping holds would put their fencing tokens out of order."""
         self.assert_prints(["True", "60"], """
             tokens = []
             def work():
@@ -115,6 +127,7 @@ class Green:
         """)
 
     def test_greenlets_wait_for_a_loss_and_for_the_end_of_a_campaign(self):
+        """A campaign yields one term for each time as the leader. The first term is lost, and `stop` ends the second."""
         self.assert_prints(["False", "True", "True", "False"], """
             from distributed_locks.testing import simulate_loss
             campaign = locks.lead("a")
@@ -138,6 +151,7 @@ class Green:
         """)
 
     def test_a_log_handler_runs_in_a_greenlet_and_can_take_a_lock(self):
+        """The nested request for "a" causes the warning that reaches the handler."""
         self.assert_prints(["True"], """
             import logging
             threads = []

@@ -1,4 +1,12 @@
-"""Leader election with `lead`, in threads and in tasks."""
+"""Leader election with `lead`, in threads and in tasks.
+
+`lead` returns a campaign. Iterating over it waits for the lock, and yields a term: the lease of one time as the leader. A
+standby is a campaign that still waits. However the loop's body ends, its term must be released, and not before.
+
+`locks` and `rival` are two clients of one store; the child is the dlock process of `locks`. `stop_ticks` turns off polls
+that would hide a missed wake-up. `at_step(n, action)` runs `action` at the nth point in the client where a signal handler
+could run.
+"""
 
 import asyncio
 import gc
@@ -20,7 +28,7 @@ def first_token(campaign):
 
 
 def pause_garbage_collection(test):
-    """A collection would release a term whose iterator only a reference cycle keeps."""
+    """Turns off the collector, which would hide a leak: it releases a term whose iterator only a reference cycle keeps."""
     gc.disable()
     test.addCleanup(gc.enable)
 
@@ -138,7 +146,7 @@ class LeadTests(LocksTest):
             self.locks.acquire("a", timeout=WAIT).release()
             if not reached:
                 break
-        self.assertGreater(step, 50)
+        self.assertGreater(step, 50)  # The interrupts have really reached the client's code.
 
     def test_mistakes_are_refused_at_the_call(self):
         self.assertRaisesRegex(InvalidRequestError, "no option 'timeout'", self.locks.lead, "a", timeout=1)

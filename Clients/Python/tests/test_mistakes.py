@@ -1,4 +1,7 @@
-"""Errors and warnings explain themselves."""
+"""Errors and warnings explain themselves: they name the lock, the option or the line at fault, and blame nothing else.
+
+`locks` is a client of a temporary store; its child is the `dlock serve` process that holds the locks.
+"""
 
 import asyncio
 import errno
@@ -18,6 +21,7 @@ BRIEF = 0.01
 
 
 def files_of(warnings):
+    """A warning begins with the file and line of the call that has caused it."""
     return [warning.partition(":")[0] for warning in warnings]
 
 
@@ -81,7 +85,10 @@ class ErrorTests(LocksTest):
 
 
 class NestingTests(LocksTest):
+    """Locks are not re-entrant. A request that has to wait for a `with` block of its own thread or task gets a warning."""
+
     def warns(self, outer_options, names="a", **options):
+        """Whether a request for `names` warns, inside one block on "a" for each entry of `outer_options`."""
         self.locks._has_warned_of_nesting = False
         with recorded_warnings() as caught, ExitStack() as stack:
             for outer in outer_options:
@@ -140,6 +147,8 @@ class NestingTests(LocksTest):
 
 
 class DefaultStoreTests(LocksTest):
+    """`Locks(None)` is usually a setting that is missing, and the default store, local files, excludes no other hosts."""
+
     def warnings_of(self, arguments, *, is_default=True):
         """The child's `hello` reports a default store if `is_default`, but the child always uses the test's folder."""
         field = ',"default_store":true' if is_default else ""

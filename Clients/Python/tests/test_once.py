@@ -1,4 +1,12 @@
-"""Jobs that run once in a period, with `once`."""
+"""Jobs that run once in a period, with `once`.
+
+`once` gives a run if the job is due, and None otherwise. The store keeps a record of the last run (the mark), which must
+never claim a success that did not happen. A slot is a named period. Exit code 0 means that the block returned, and 1 that
+it raised.
+
+`locks` and `rival` are two clients of one store. `at_step(n, action)` runs `action` at the nth point in the client where a
+signal handler could run.
+"""
 
 import asyncio
 import itertools
@@ -17,6 +25,7 @@ YEAR = 365 * 86400
 
 class OnceTests(LocksTest):
     def is_due(self, name="a", **options):
+        """Whether the rival gets a run of slot "1". If so, this uses the slot up."""
         with self.rival.once(name, slot="1", timeout=WAIT, **options) as run:
             return bool(run)
 
@@ -114,7 +123,7 @@ class OnceTests(LocksTest):
                 self.assertEqual(last_run.state, "interrupted", step)
             if not reached:
                 break
-        self.assertGreater(step, 50)
+        self.assertGreater(step, 50)  # The interrupts have really reached the client's code.
 
     @in_loop
     async def test_a_task_runs_a_job_once(self):

@@ -1,4 +1,8 @@
-"""`status` and `connect`, and the new requests on an older dlock."""
+"""`Locks.status` and `Locks.connect`, and the requests that dlock 0.5.0 does not know.
+
+The client talks to a `dlock serve` child process, whose first event, `hello`, lists the requests that it knows. The client
+must refuse all others itself, and plain locks must still work. `locks` and `rival` are two clients of one temporary store.
+"""
 
 import asyncio
 import os
@@ -56,7 +60,7 @@ class ConnectTests(LocksTest):
 
     def test_connect_reports_a_store_that_cannot_be_reached(self):
         with socket.socket() as refusing, recorded_warnings():
-            refusing.bind(("127.0.0.1", 0))
+            refusing.bind(("127.0.0.1", 0))  # The port is taken, but nothing listens on it.
             locks = self.open(DLOCK, f"redis://127.0.0.1:{refusing.getsockname()[1]}")
             self.assertRaises(StoreError, locks.connect, timeout=0.05)
             self.assertRaises(StoreError, asyncio.run, locks.connect_async(timeout=0.05))

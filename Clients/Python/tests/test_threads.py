@@ -1,4 +1,9 @@
-"""Locks under threads, interrupts, signal handlers and forks."""
+"""Locks under threads, interrupts, signal handlers and forks.
+
+Holds never overlap, an interrupt leaks no lock, and a fork neither uses nor releases its parent's leases. `locks` and
+`rival` are two clients of one store. `stop_ticks` turns off polls that would hide a missed wake-up, and `run_program`
+returns the words that a new interpreter prints.
+"""
 
 import asyncio
 import itertools
@@ -18,7 +23,10 @@ def is_in_finalizer(frame):
 
 @contextmanager
 def at_step(step, action):
-    """Runs `action` where a signal handler could: at the start of a function, or after a call into C."""
+    """Runs `action` at point number `step` where a signal handler could: the start of a function, or after a call into C.
+
+    Only the client's code counts. The yielded list stays empty if the block has fewer such points.
+    """
     steps = itertools.count()
     reached = []
 
@@ -43,6 +51,7 @@ def interrupt():
 
 class ThreadTests(LocksTest):
     def test_threads_and_event_loops_take_turns(self):
+        """Ten workers hold the lock 15 times each. Overlapping holds would put their fencing tokens out of order."""
         self.stop_ticks()
         tokens = []
 
@@ -69,6 +78,7 @@ class ThreadTests(LocksTest):
         self.assertEqual(len(set(tokens)), 150)
 
     def test_the_next_thread_reads_when_the_first_has_its_answer(self):
+        """The first waiting thread reads dlock's output for all. The second would hang if that job were not passed on."""
         self.stop_ticks()
         turns = []
         for name in "ab":
@@ -87,7 +97,7 @@ class ThreadTests(LocksTest):
                 self.locks.acquire("a", timeout=WAIT).release()
                 if not reached:
                     break
-        self.assertGreater(step, 50)
+        self.assertGreater(step, 50)  # The interrupts have really reached the client's code.
 
     def test_a_signal_handler_can_release_at_any_step(self):
         self.patch("_threads.TICK_SECONDS", 0.01)

@@ -1,4 +1,9 @@
-"""Waiting for the loss of a lease, and simulating a loss in a test."""
+"""Waiting for the loss of a lease, and simulating a loss in a test.
+
+`wait_lost` returns True at a loss, and False at a release or its timeout; every waiter must be woken. A request's
+`observers` are these waiters. The child is the `dlock serve` process that holds the locks, and the monitor is the client's
+background thread. `stop_ticks` turns off polls that would hide a missed wake-up.
+"""
 
 import asyncio
 import subprocess
@@ -31,6 +36,7 @@ class WaitLostTests(LocksTest):
         self.assertTrue(lease.wait_lost())
 
     def test_a_release_from_another_thread_ends_all_waits(self):
+        """The waits end when the release begins: the stopped child cannot have confirmed it."""
         self.stop_ticks()
         lease = self.locks.acquire("a")
         waiters = self.start_waiters(lease)
@@ -69,6 +75,7 @@ class WaitLostTests(LocksTest):
         lease.release()
 
     def test_signals_end_the_wait_and_a_fork_counts_as_a_loss(self):
+        """Prints: the fork's wait is a loss; an interrupt frees nothing; a handler's release is no loss; it frees the lock."""
         words = self.run_program("""
             def signal_the_waiter():
                 while not lease._request.observers:
