@@ -11,11 +11,11 @@ public final class SmallestStore: LockStore {
         var isClosed = false
     }
 
-    /// What messages and metrics call it.
+    /// The name of the store in messages and metrics.
     public let label = "smallest:"
     /// The clock of all deadlines.
     public let clock = LeaseClock.continuous
-    /// The core refuses everything else before it asks the store.
+    /// What the store supports. `LockService` refuses everything else before it asks the store.
     public let capabilities = StoreCapabilities(
         modes: [.exclusive],
         ordering: .unordered,
@@ -46,8 +46,8 @@ public final class SmallestStore: LockStore {
         }
     }
 
-    /// Takes the name in one step, unless another claim holds it. A request that is repeated, since its answer was lost, gets the
-    /// same answer.
+    /// Takes the name in one step, unless another claim (request for a lock) holds it. The owner is a claim's random
+    /// ID, so a request that is repeated, since its answer was lost, gets the same fencing token.
     private func take(_ request: LockRequest) throws -> FencingToken? {
         try state.withLock { state in
             if state.isClosed { throw LockError.closed(store: label) }

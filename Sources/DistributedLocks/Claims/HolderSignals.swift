@@ -1,4 +1,7 @@
-/// The signals by which a store reaches the holder of a claim.
+/// The signals by which a store tells the holder of a lock that the lock is lost, or that another client waits for it.
+///
+/// The store keeps them with its record of the claim (the request for the lock), and puts the same objects into the
+/// grant, its answer to that request. The holder listens to them there.
 @usableFromInline package struct HolderSignals: Sendable {
     package let loss: LossSignal
     /// `nil` if the store does not notice waiters.
@@ -10,6 +13,7 @@
         contention = noticingWaiters ? ContentionSignal() : nil
     }
 
+    /// Shares the signals of a grant that was already handed out, which makes them only on demand.
     init(_ source: some GrantSignalSource) {
         loss = source.lossSignal
         contention = source.contentionSignal

@@ -1,4 +1,6 @@
-/// One entry in the history of a lock; see docs/guides/sequences.md. Long texts are shortened, and end in `…`.
+/// One entry in the history of a lock: who held it, when, and how the work ended; see docs/guides/sequences.md. The
+/// work is a command of `dlock`, or a body (a closure that runs under the lock). Long texts are shortened, and end in
+/// `…`.
 public struct HoldRecord: Hashable, Sendable {
     /// How the work has ended.
     public enum Outcome: Hashable, Sendable {
@@ -15,13 +17,13 @@ public struct HoldRecord: Hashable, Sendable {
         case interrupted
     }
 
-    /// Its host, user, process id, label and sequence number.
+    /// The holder's host, user, process id, label and sequence number.
     public internal(set) var holder: Holder
-    /// In a pool: the resources, joined by commas.
+    /// For a pool of named resources, such as GPUs: those that were held, joined by commas.
     public internal(set) var resource: String?
     /// The fencing token; that of the first resource if there are several.
     public internal(set) var token: FencingToken
-    /// How long it waited for the lock; `nil` under a detached lease.
+    /// How long the holder waited for the lock; `nil` under a detached lease, which no process holds.
     public internal(set) var waited: Duration?
     /// When the work began, by the clock of the store.
     public internal(set) var began: UnixTime
@@ -32,8 +34,8 @@ public struct HoldRecord: Hashable, Sendable {
     /// Whether `dlock run --replaceable` has ended the command for a waiter.
     package internal(set) var wasReplaced = false
 
-    /// Makes a write idempotent.
+    /// Identifies the record, which makes a repeated write idempotent.
     let id: UInt64
-    /// The lower half of the claim's owner.
+    /// The lower half of the random ID of the request for the lock.
     let owner: UInt64
 }

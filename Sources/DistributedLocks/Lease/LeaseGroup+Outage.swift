@@ -1,5 +1,8 @@
 // Releases that wait through an outage of the store. A process that is about to exit needs them, since it cannot retry
 // in the background.
+//
+// A `LeaseGroup` has the leases of locks that were acquired together. A lease's `keeper` renews and releases it in the
+// background, and its `record` has its state.
 
 extension LeaseGroup {
     /// Releases the locks like ``release()``, but waits for the store until ``OutagePolicy/releaseDeadline(of:)``.
@@ -8,6 +11,7 @@ extension LeaseGroup {
     ///
     /// - Returns: The results, in the order of ``leases``. See ``Lease/releaseFailure`` for one that is pending.
     package func releaseThroughOutage() async -> [Lease.ReleaseResult] {
+        // All releases begin before the first wait, so that their waits overlap.
         let waits = leases.reversed().map { lease in
             let keeper = lease.keeper
             let change = keeper.beginRelease(lease.record)
@@ -41,8 +45,9 @@ extension LeaseKeeper {
     /// How often a long wait checks whether it is to go on.
     private static let checkInterval = Duration.milliseconds(100)
 
-    /// Waits for ``LockConfiguration/releaseTimeout`` from `start` in any case. Then it waits on until `deadline`,
-    /// while the task is not cancelled and `isWorthwhile` holds.
+    /// Waits for the value of `latch`: in any case for ``LockConfiguration/releaseTimeout`` from `start`, and then
+    /// until `deadline`, while the task is not cancelled and `isWorthwhile` holds. Returns `nil` if the wait ends
+    /// without one.
     func value<Value: Sendable>(
         of latch: Latch<Value>,
         from start: LeaseClock.Instant,

@@ -3,11 +3,15 @@ import Synchronization
 
 /// Notices a deadlock of two tasks: this one waits for a lock whose holder waits for a lock that this task holds.
 ///
-/// An owner id shows inside which other claim it was made (``OwnerID/isInside(_:)``), so the status of the locks shows
+/// A claim is one request for a lock, and its owner id is its random ID.
+/// That ID shows inside which other claim it was made (``OwnerID/isInside(_:)``), so the status of the locks shows
 /// which holder waits for which lock. A task that holds a lock and has waited for another one for a second polls that
 /// status, at growing intervals. It finds the deadlock if one of the two tasks has asked for the second lock directly
 /// inside the first. Permits are ignored, since another holder may release one. With a pool among the locks,
 /// ``WaitGraph`` decides.
+///
+/// A deadlock is reported. A request with `yieldsInDeadlock` also gives up, but only if it is the younger of the two,
+/// so that the other task goes on.
 final class DeadlockWatch: Sendable {
     private struct Held: Sendable {
         let store: any LockStore
@@ -36,7 +40,7 @@ final class DeadlockWatch: Sendable {
 
     private let lock: DistributedLock
     private let owner: OwnerID
-    /// The list, if the request is for a pool.
+    /// The resources to choose from, if the request is for a pool: a set of named resources, each with its own lock.
     private let list: [ResourceName]?
     private let held: [Held]
     private let state = Mutex(State())
@@ -48,6 +52,7 @@ final class DeadlockWatch: Sendable {
         var held = leases.valid.filter { $0.mode.kind != .permit }.map {
             Held(store: $0.keeper.store, name: $0.name, owner: $0.owner)
         }
+        // Outer holds are the locks that the program which has started this process holds around it.
         held += lock.service.configuration.outerHolds.map { outer in
             Held(store: lock.service.store, name: outer.name, owner: outer.owner)
         }
@@ -130,7 +135,7 @@ final class DeadlockWatch: Sendable {
         }
         for own in held where !holders.isEmpty {
             let others = try await own.store.status(of: own.name)
-            // The program around this process may have ended without it.
+            // An outer hold may have ended while this process goes on.
             guard others.holders.contains(where: { $0.owner == own.owner }) else { continue }
             if let other = others.waiters.first(where: { $0.isInside(holders) }) {
                 let mine = status.waiters.first { $0.isInside(held.map(\.owner)) }
@@ -144,6 +149,7 @@ final class DeadlockWatch: Sendable {
         return nil
     }
 
+    /// Whether a held lock is that of a resource, in a pool whose own lock the task holds too.
     private func isResource(_ own: Held) -> Bool {
         PoolLayout(ofPart: own.name).map { pool in held.contains { $0.name == pool.name } } ?? false
     }
@@ -185,6 +191,6 @@ extension LockStatus.Participant {
     /// Whether the claim was made directly inside one of these.
     fileprivate func isInside(_ owners: [OwnerID]) -> Bool { owners.contains { owner?.isInside($0) ?? false } }
 
-    /// The order of waiters by their age.
+    /// A sort key: the waiter that came later has the greater one. The owner id breaks a tie.
     fileprivate var age: (Int64, String) { (holder.waitingSince?.microseconds ?? 0, owner?.description ?? "") }
 }

@@ -1,10 +1,10 @@
 import Logging
 
-// Warns of a task that waits for a lock which it holds itself, and so would wait for ever.
+// Warns of a task that waits for a lock which it holds itself. Locks are not re-entrant, so it would wait for ever.
 
 extension LockService {
-    /// A task that a body has started cannot be told from the body itself, but gets the lock when that body returns. So
-    /// only a long wait is reported.
+    /// A body is the closure that runs under a lock. A task that a body has started cannot be told from the body
+    /// itself, but gets the lock when that body returns. So only a long wait is reported.
     private static let ownHoldDelay = Duration.seconds(10)
 
     /// Warns if a request keeps waiting for a lock that its own task holds.

@@ -1,5 +1,7 @@
 import Synchronization
 
+// The fast path of the in-memory store: an uncontended exclusive lock is one small object, without a queue. A name is
+// in `soleHolders` or has a queue in `records`, never both. A claim is one request for a lock, and its owner is its ID.
 extension MemoryStore {
     /// The exclusive holder of a name whose claim does not expire. The name gets a queue only if anything but this
     /// holder's release happens to it.
@@ -29,6 +31,7 @@ extension MemoryStore {
         let sole = state.withLock { state -> SoleHolder? in
             guard !state.claims.isClosed, state.records[name] == nil else { return nil }
             let new = SoleHolder(request, token: FencingToken(rawValue: state.lastToken.rawValue + 1))
+            // One lookup serves the usual case. If the name was held, its holder is put back.
             if let present = state.soleHolders.updateValue(new, forKey: name) {
                 state.soleHolders[name] = present
                 return nil
@@ -52,7 +55,7 @@ extension MemoryStore {
         return isRemoved
     }
 
-    /// The queue of a name that has none, with its sole holder if there is one.
+    /// Makes the queue of a name that has none. A sole holder moves into the queue, and keeps the signals of its grant.
     func makeQueue(of name: LockName, _ state: inout State) throws(LockError) -> QueueRecord {
         var (record, news) = (QueueRecord(), QueueNews<Tag>())
         guard let sole = state.soleHolders.removeValue(forKey: name) else { return record }

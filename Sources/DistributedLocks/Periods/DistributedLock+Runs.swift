@@ -1,5 +1,7 @@
 // Reads and erases the record of a job's last run. That record is in the note, a small text that the store keeps beside
 // the lock. A run without a recorded end is under way if its owner still holds the lock, and interrupted otherwise.
+//
+// A job is work that runs once in a slot: a period, or a name. A run's owner is the ID of its request for the lock.
 
 extension DistributedLock {
     /// The last run of work that runs once in a slot, in whatever state; see
@@ -31,6 +33,7 @@ extension DistributedLock {
         try service.checkNotes()
         let store = service.store
         try await withLock(timeout: timeout) { lease in
+            // An empty note has no runs. The write is refused if the lock is no longer held.
             guard try await store.writeNote([], under: lease.record.claim, keptFor: .seconds(1)) else {
                 throw LockError.lost(lease.name, lease.state.lossReason ?? .removed)
             }
@@ -61,6 +64,7 @@ extension LockStore {
             return LockNote(bytes: try await peekNote(of: name), storeTime: UnixTime(microseconds: 0))
         }
         let note = try await read()
+        // Without an owner in the note, no run is open.
         guard let owner = OnceNote(note.bytes)?.owner else { return (note, false) }
         if try await status(of: name).holders.contains(where: { $0.owner == owner }) { return (note, true) }
         // The run may have ended between the two requests, and another one may have begun.

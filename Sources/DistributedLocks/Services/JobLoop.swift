@@ -3,6 +3,9 @@ import Logging
 /// One `run()` of a ``PeriodicJobService``: sleeps until the job is due by the store's clock, acquires the lock, and
 /// runs the body unless the period has had its run. An error of the body, or a temporary error of the store, is logged
 /// and does not end the loop.
+///
+/// Many processes run this loop for one job. The lock keeps their runs apart, and the mark, a record of the last run
+/// that the store keeps beside the lock, tells them whether the period has had its run.
 struct JobLoop: Sendable {
     typealias Body = @isolated(any) @Sendable (Lease, JobPeriod) async throws -> Void
 
@@ -16,10 +19,13 @@ struct JobLoop: Sendable {
 
     private let lock: DistributedLock
     private let timetable: JobTimetable
+    /// Reads and writes the mark.
     private let marker: OnceMarker
     private let body: Body
     private let metrics: JobMetrics?
+    /// Reads the store's time and the mark, and reports periods that have ended without a run.
     private let watch: JobWatch
+    /// Decides whether to retry after the store has denied access. A denial at the first start is a wrong setting.
     private let denials: DenialGrace
 
     private var locks: LockService { lock.service }
@@ -86,7 +92,7 @@ struct JobLoop: Sendable {
         let period = timetable.period(at: now)
         let dueTime = timetable.dueTime(in: period)
         guard dueTime <= now else { return reading.alarm(at: dueTime) }
-        // Without the lock, so that a process whose clock is right can run the job meanwhile.
+        // This pause is without the lock, so that a process whose clock is right can run the job meanwhile.
         if let time = clockWait(storeTime: now) { try await loop.pause(for: time) }
         // No timeout: the holder may fail, or may still work for an earlier period.
         let turn = try await locks.untilShutdown {
@@ -97,6 +103,7 @@ struct JobLoop: Sendable {
         return reading.alarm(at: timetable.dueTime(in: timetable.period(at: period.end)))
     }
 
+    /// How long a due run waits for the local wall clock to reach the due time too; `nil` if it does not wait.
     private func clockWait(storeTime: UnixTime) -> Duration? {
         timetable.clockWait(storeTime: storeTime, localTime: locks.configuration.wallClock.now)
     }

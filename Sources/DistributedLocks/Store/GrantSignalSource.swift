@@ -1,15 +1,18 @@
 import Synchronization
 
-/// A store's record of a claim, which makes the signals of its grant on demand. Most locks never need them.
+/// A store's record of a held lock, which makes the signals of its grant on demand. Most locks never need them.
+///
+/// A grant is the store's answer that a request has the lock. Its signals tell the holder that the lock is lost, or
+/// that another client waits (contention). Each property must return the same signal every time.
 package protocol GrantSignalSource: AnyObject, Sendable {
     var lossSignal: LossSignal { get }
     var contentionSignal: ContentionSignal { get }
 
-    /// Listens to ``lossSignal`` without making it.
+    /// Has `listener` told of a loss, as if it listened to ``lossSignal``, but without making that signal.
     func reportLoss(to listener: any LossListener)
 }
 
-/// The lease of a grant.
+/// Is told that a lock is lost. The listener is the lease of the grant.
 package protocol LossListener: AnyObject, Sendable {
     /// Called once, on any thread.
     func lossReported(_ reason: LossReason)
@@ -21,7 +24,7 @@ package struct LazySignals: ~Copyable, Sendable {
     package struct State {
         var loss: LossSignal?
         var contention: ContentionSignal?
-        /// Waits here until there is a signal.
+        /// The listener that is attached to `loss` when that signal is made.
         var listener: (any LossListener)?
     }
 
@@ -56,7 +59,7 @@ package struct LazySignals: ~Copyable, Sendable {
     }
 }
 
-/// The signals of a grant.
+/// The signals of a grant: made beforehand by the store, or on demand.
 enum GrantSignals: Sendable {
     case given(LossSignal?, ContentionSignal?)
     case onDemand(any GrantSignalSource)

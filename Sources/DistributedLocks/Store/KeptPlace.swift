@@ -1,10 +1,11 @@
 import Synchronization
 
-/// A place in a queue that outlasts a claim: the next request with the same object returns to it.
+/// A place in a lock's queue that outlasts a claim (one request for the lock): the next request with the same object
+/// returns to it.
 ///
-/// A pool needs this, since its first waiter holds a lease, which an outage can end. That waiter then asks again, and
-/// must not fall behind later ones. Only Redis, PostgreSQL and Kubernetes use it: there a place is the server's
-/// time of arrival.
+/// A pool of resources needs this. Its waiters queue for a lock, whose holder looks for free resources, and an outage
+/// can end that holder's lease. It then asks again, and must not fall behind later waiters. Only Redis and PostgreSQL
+/// use this class: there a place is the server's time of arrival.
 ///
 /// The object also detects outages by late replies, so that the waiter can pause for the others (``OutagePause``).
 package final class KeptPlace: Sendable {
@@ -16,8 +17,9 @@ package final class KeptPlace: Sendable {
         var pauseEnd: LeaseClock.Instant?
     }
 
-    /// The place of a claim that has found the queue empty.
+    /// The place of a claim that has found the queue empty: a time before every real arrival.
     private static let front: Int64 = 1
+    /// A reply may be late by half a heartbeat interval, within these limits, before that counts as an outage.
     private static let leastSlack = Duration.milliseconds(500)
     private static let mostSlack = Duration.milliseconds(2_500)
 

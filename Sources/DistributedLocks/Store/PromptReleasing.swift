@@ -1,4 +1,5 @@
-/// A store that can release a held claim without starting a task. No cancellation can stop such a release.
+/// A store that can release a held claim (one request for a lock) without starting a task. No cancellation can stop
+/// such a release. It is a fast path: the store may decline, and the caller then uses the ordinary async release.
 package protocol PromptReleasing: AnyObject, LockStore {
     /// Makes one attempt at ``LockStore/release(_:)``, without blocking.
     ///
@@ -10,6 +11,7 @@ package protocol PromptReleasing: AnyObject, LockStore {
 
 /// How the attempt of a ``PromptReleasing`` store has ended.
 package enum PromptRelease: Sendable {
+    /// The store has carried out the release, and says whether it found the claim.
     case answered(ClaimRemoval)
     /// The claim is still in the store as it was: this case needs ``LockStore/release(_:)``.
     case declined

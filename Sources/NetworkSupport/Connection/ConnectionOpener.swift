@@ -3,6 +3,9 @@ import NIOCore
 
 /// Opens one connection by one ``ConnectionRace``, for a protocol that has no handshake of its own. The first address
 /// whose connection is open, TLS included, wins. An opener lives on one event loop.
+///
+/// ``ConnectionPlan`` is a state machine without I/O, which decides when to try which address. This class carries out
+/// its effects, and reports the results back. Only the winner's bytes reach the receiver; other connections are closed.
 package final class ConnectionOpener {
     /// The winner of the race.
     package struct Opened {
@@ -24,8 +27,8 @@ package final class ConnectionOpener {
     /// - Parameters:
     ///   - name: The server. Its addresses are tried in random order, which spreads the load.
     ///   - timeout: For the lookup, and for each address.
-    ///   - tlsScheme: For messages.
-    ///   - platform: Has the dialer.
+    ///   - tlsScheme: The URL scheme with TLS, for error messages.
+    ///   - platform: Has the dialer, which resolves names and opens connections.
     ///   - timers: Call their actions, on the event loop or elsewhere.
     ///   - receiver: Gets the bytes and the end of the winner.
     package init(
@@ -36,6 +39,7 @@ package final class ConnectionOpener {
         timers: Timers,
         receiver: TransportReceiver
     ) {
+        // "Greeting" is a protocol's handshake. There is none here, so the effect `.greet` is ignored.
         let terms = ConnectionTerms(timeout: timeout, greetsOneByOne: false)
         plan = ConnectionPlan(names: [name], terms: terms, random: platform.random)
         self.receiver = receiver

@@ -2,7 +2,8 @@ import DistributedLocks
 import NetworkSupport
 import Synchronization
 
-/// How a client learns that another client has ended one of its claims.
+/// How a Redis client learns, before the next renewal, that another client has ended one of its claims. A claim is one
+/// request for a lock, and its owner is its ID. A report of the server only causes a check, which decides on the loss.
 ///
 /// A lock that one claim has held for more than 100 ms is read with client-side caching, so the server reports its next
 /// change. Then the lock is read again, but not more than once a second: whatever changes keys, or has the server
@@ -31,14 +32,16 @@ final class HolderWatch: Sendable {
 
     /// How many claims one request names at the most.
     static let batch = 100
+    /// How long new holders wait for the sweep that starts their watches, and how late a renewal's report may be.
     private static let moment = Duration.milliseconds(100)
+    /// The least time between two checks of doubted claims.
     private static let pace = Duration.seconds(1)
 
     let calls: ScriptCalls
     let queue: QueueClient
     /// Whether the server reports changes at all.
     let tracks = Atomic<Bool>(false)
-    /// See ``ServerProfile/reportsAfterReply``.
+    /// Whether the report of our own change follows its reply; see ``ServerProfile/reportsAfterReply``.
     let reportsAfterReply = Atomic<Bool>(false)
     private let timers: Timers
     private let tasks: BackgroundTasks
@@ -51,7 +54,7 @@ final class HolderWatch: Sendable {
         self.tasks = tasks
     }
 
-    /// Has the next sweep watch a writer, if it still holds its lock then.
+    /// Has the next sweep watch a writer (an exclusive holder), if it still holds its lock then.
     func begin(_ holder: ClaimRecord) {
         guard holder.isExclusive else { return }
         let isFirst = state.withLock { state in
@@ -137,6 +140,7 @@ final class HolderWatch: Sendable {
 }
 
 extension HolderWatch {
+    /// Starts to watch the claims that were granted since the last sweep, and are still held.
     private func sweep() {
         let owners = state.withLock { exchange(&$0.fresh, with: []) }
         if tracks.load(ordering: .relaxed) { tasks.start { await self.check(owners) } }
@@ -207,7 +211,7 @@ extension HolderWatch {
             silenceLimit: calls.configuration.silenceLimit(for: leases.map(\.ttl))
         )
         guard let answers = try? await calls.run(request).value else {
-            // The server may not report their changes.
+            // After a failed check the server may not report changes of these locks, so the check is repeated.
             return scheduleCheck(of: leases.map(\.owner).filter { queue.holder($0) != nil })
         }
         let mayFailOver = calls.configuration.topology != .server || calls.configuration.namesGroup

@@ -3,18 +3,22 @@ import Logging
 import NetworkSupport
 import Synchronization
 
-/// The router of a cluster: the slot map, and one client for each primary that is in use.
+/// Finds the node of a Redis Cluster that has a hash slot. It keeps the slot map, and a client for each primary in use.
 ///
-/// The map may be wrong. That does no harm, since a node carries out no request for a slot of another node.
+/// The map may be wrong. That does no harm, since a node carries out no request for a slot of another node. A seed
+/// client reads the first map from the addresses of the URL; `SlotMapWatch` reads it again when it is in doubt. A
+/// target is a node with its client and a random salt, by which waiters tell its messages from late ones of other
+/// nodes.
 final class ClusterRouter: SlotRouter {
     private struct State {
         var map: SlotMap?
         var targets: [HostAddress: RouteTarget] = [:]
-        /// The targets that have been looked up since the map changed, by their places in its runs.
+        /// A cache of targets, with one entry for each run (range of slots) of the map. A change of the map empties it.
         var shortcuts: [RouteTarget?] = []
         /// The last connection to each node. A request may still be under way there when its client is replaced.
         var connections: [HostAddress: ServerConnection] = [:]
-        /// The client for the first map, to the addresses of the URL. It stays until they have been compared.
+        /// The client for the first map, to the addresses of the URL. It stays until it has checked that these belong
+        /// to one cluster.
         var seed: RedisClient?
         var hasBeenConnected = false
         var isClosed = false
@@ -97,7 +101,7 @@ final class ClusterRouter: SlotRouter {
                 _ = try await target.client.connection(wait)
                 return target
             } catch LockError.closed where !isClosed {
-                // The node has lost slots.
+                // The node has lost slots, so `changeMap` has closed its client. Retry with the new map.
             } catch {
                 guard let end = secondOpinion.take(), await findsPrimary(of: slot, otherThan: target?.node, until: end)
                 else { throw Task.isCancelled ? RequestFailure.cancelled : error }
@@ -170,6 +174,7 @@ extension ClusterRouter {
         state.withLock { $0.targets.filter { $0.value.client.current == nil }.map(\.key) }
     }
 
+    /// The nodes that can be asked for a new map.
     private var candidates: [HostAddress] {
         let unconnected = unconnected
         return state.withLock { $0.map?.nodes ?? [] }.filter { !unconnected.contains($0) }
@@ -212,7 +217,7 @@ extension ClusterRouter {
         do {
             _ = try await seed?.connection(wait)
         } catch LockError.closed where !isClosed {
-            // The map has come.
+            // The seed was closed, since the map has come.
         }
     }
 

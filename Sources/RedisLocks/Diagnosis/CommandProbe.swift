@@ -4,6 +4,9 @@ import NetworkSupport
 /// Finds the commands that a user lacks, or that a server hides or refuses in scripts, by sending each one.
 ///
 /// Every script declares its keys, and they are in one slot: sharded services run no other scripts.
+///
+/// This is a part of `dlock doctor`. Each finding says what a missing command costs, and how to get it. The probe uses
+/// the keys of a lock that no client uses, and leaves no key behind.
 struct CommandProbe {
     /// A command that cannot be used.
     private struct Lack {
@@ -23,6 +26,7 @@ struct CommandProbe {
 
     private let configuration: RedisConfiguration
     private let lock: String
+    /// The key with the lock's last fencing token.
     private let fence: String
     private let channel: String
 
@@ -33,8 +37,8 @@ struct CommandProbe {
         channel = "\(configuration.keyPrefix)dlock:doctor"
     }
 
-    /// The findings, and whether `replicas=` can work. A replica runs no script that writes, so it is only asked
-    /// directly.
+    /// The findings, and whether the URL option `replicas=`, which waits for replicas to confirm writes, can work. A
+    /// replica runs no script that writes, so it is only asked directly.
     func run(_ server: ServerProbe, isPrimary: Bool) async throws -> (findings: [Finding], canWait: Bool) {
         let scripting = isPrimary ? try await refusal(in: server.ask([script("")])[0]) : nil
         let usesScripts = isPrimary && scripting == nil
@@ -45,6 +49,7 @@ struct CommandProbe {
             isCluster: configuration.topology == .cluster
         )
         var lacks = try await lacking(among: harmless, server, usesScripts: usesScripts)
+        // Commands that make a key are tried only if that key can be deleted again.
         if !lacks.contains(where: { $0.command.right == "del" }) {
             lacks += try await lacking(among: NeededCommand.writing(fence: fence), server, usesScripts: usesScripts)
         }
@@ -81,6 +86,7 @@ struct CommandProbe {
         RedisCommand("EVAL", "\(call) return 1", "2", lock, fence, channel)
     }
 
+    /// The error in a reply, unless it is only about the server's current state, and so shows no lack.
     private func refusal(in reply: RESPValue) -> RESPError? {
         guard case .error(let error) = reply, !error.insideScript.isAboutState else { return nil }
         return error.insideScript
@@ -90,6 +96,7 @@ struct CommandProbe {
         guard case .error(let error) = reply else { return nil }
         guard error.code == "NOPERM" else { return error.isAboutMissingCommand ? .hidden : nil }
         let prefix = configuration.keyPrefix
+        // NOPERM is about the command itself, a channel, or a key. Each needs another kind of ACL rule.
         if error.message.contains("to run") { return .rule("+\(command.right)") }
         if ["subscribe", "publish"].contains(command.right) { return .rule("&\(prefix)dlock:*") }
         return .rule(prefix.isEmpty ? "~*" : "~\(prefix)* ~{\(prefix)*")

@@ -3,14 +3,18 @@ import NetworkSupport
 
 /// Scans the key names of a primary for locks that never expire, for locks of other libraries, and for other data. The
 /// scan reads no value, and changes no key's time of last use.
+///
+/// This is a part of `dlock doctor`. Each of our locks has companion keys beside its own, such as the fence, which has
+/// its last fencing token.
 struct KeySurvey {
     /// How libraries that do not use the bare name of a lock begin its key.
     private static let libraries = [
         (prefix: "lock:", name: "python-redis-lock"), (prefix: "redlock:", name: "RedLock.net or pottery"),
         (prefix: "job-lock:", name: "ShedLock"), (prefix: "redisson_lock", name: "Redisson"),
     ]
-    /// So that a large server is not kept busy: about 50,000 keys.
+    /// The most calls of SCAN, so that a large server is not kept busy: about 50,000 keys.
     private static let steps = 50
+    /// From this many keys of other data on, a key prefix for the locks is advised.
     private static let manyKeys = 10_000
     private static let prefixCheck = Finding.Check(
         "prefix",
@@ -20,7 +24,8 @@ struct KeySurvey {
     private let prefix: String
     private var others: Set<String> = []
     private var endless: [KeyBytes] = []
-    /// An estimate: each fence stands for one key that is our lock.
+    /// The number of keys with other data. It is an estimate: a lock's own key looks like any other, so one key is
+    /// subtracted for each fence.
     private var foreignKeys = 0
 
     static func run(_ server: ServerProbe, prefix: String) async throws -> [Finding] {
@@ -55,6 +60,7 @@ struct KeySurvey {
             command.append(key)
             return command
         }
+        // PTTL answers -1 for a key without an expiry.
         endless += zip(locks, try await server.ask(commands)).filter { $1 == .integer(-1) }.map(\.0)
     }
 

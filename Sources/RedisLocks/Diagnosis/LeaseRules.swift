@@ -1,13 +1,17 @@
 import DistributedLocks
 
-/// Compares a lease with the times that it has to outlast: a value without I/O.
+/// Judges for `dlock doctor` whether a lease, the time for which Redis keeps a lock without a renewal, is long enough
+/// to outlast a retry and a failover. It is a value without I/O.
+///
+/// A lease must also be no longer than the restart grace: the time for which a restarted server grants no lock.
 struct LeaseRules {
     private static let lease = Finding.Check(
         "lease",
         why: "A renewal is sent after a third of the lease, and must be confirmed before the lease expires."
     )
     private static let failover = Finding.Check.failover
-    /// A silent connection is replaced after a quarter of the lease, but not before half a second.
+    /// A shorter lease leaves little time for a retry: a silent connection is replaced after a quarter of the lease,
+    /// but not before half a second.
     private static let shortest = Duration.seconds(2)
     /// What an election and a promotion take, with some room.
     private static let election = Duration.seconds(3)
@@ -33,6 +37,7 @@ struct LeaseRules {
             let range = "\(possible.lowerBound.shortText) to \(possible.upperBound.shortText)"
             return Self.lease.unfit("\(ttl.shortText) is refused", remedy: "Use a lease (--ttl) from \(range).")
         }
+        // The wait for replicas has to fit into a third of the lease.
         let needed = max(Self.shortest, configuration.requiredReplicas > 0 ? configuration.replicaTimeout * 3 : .zero)
         guard ttl >= needed else {
             return Self.lease.warning(

@@ -10,11 +10,13 @@ extension RedisDiagnosis {
         guard configuration.topology.sentinels != nil else { return nil }
         var (views, silent) = await ask(configuration.serverNames)
         guard views.contains(where: { $0.report.primary != nil }) else { return nil }
-        // One address may lead to several sentinels.
+        // One address may lead to several sentinels, as that of a load balancer does. So the same addresses are asked
+        // again, a limited number of times, while the answers name more sentinels than have been tried.
         let answering = views.map(\.sentinel)
         for round in 1...16 where views.heardCount + silent.count < views.knownCount {
             views += await ask(answering, round: round).views
         }
+        // `listed` counts the sentinels behind the URL. Those still unheard are asked at the addresses that peers name.
         let (listed, heard) = (views.heardCount + silent.count, Set(views.map(\.report.id)))
         let unheard = views.flatMap(\.report.peers).filter { !heard.contains($0.key) }.map { ServerName.host($0.value) }
         let isComplete = views.heardCount == views.knownCount
@@ -29,6 +31,7 @@ extension RedisDiagnosis {
         )
     }
 
+    /// Asks the sentinels concurrently. Each `round` begins at another address of a host name.
     private func ask(_ sentinels: [ServerName], round: Int = 0) async -> (views: [SentinelView], silent: [ServerName]) {
         await withTaskGroup(of: (ServerName, SentinelView?).self) { group in
             for sentinel in sentinels { group.addTask { (sentinel, try? await view(of: sentinel, round: round)) } }

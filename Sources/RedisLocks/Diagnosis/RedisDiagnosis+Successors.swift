@@ -3,6 +3,9 @@ import NetworkSupport
 
 // The part of a diagnosis that checks a primary's successors: the servers that a failover may promote. A missing right
 // or a bad setting there is only a warning, since locks work until that server takes over.
+//
+// A diagnosis is what `dlock doctor` runs, and a finding is the result of one check. `unseen` means that the server
+// does not show what the check needs.
 
 extension RedisDiagnosis {
     /// The servers that may take over, under the names that a failover would give this client. Only those get its
@@ -18,6 +21,7 @@ extension RedisDiagnosis {
         }
         guard case .host(let asked) = primary.name else { return [] }
         let entries = try await primary.ask([RedisCommand("CLUSTER", "SLOTS")])[0].elements ?? []
+        // Each entry is one range of slots, with its primary first and then its replicas.
         let maps = entries.map { SlotMap(.array([$0]), from: asked.host, primary.announcements) }
         return maps.first { $0.primary(of: slot) != nil }?.nodes.dropFirst().map(ServerName.host) ?? []
     }
@@ -34,6 +38,7 @@ extension RedisDiagnosis {
         -> (findings: [Finding], facts: [ServerFacts])
     {
         var (findings, allFacts): ([Finding], [ServerFacts]) = ([], [])
+        // The servers are examined one after the other, and only the first eight.
         for server in successors.prefix(8) {
             do {
                 try await withProbe(server, configuration, for: .inspection, on: platform) { replica in

@@ -1,8 +1,11 @@
 import DistributedLocks
 import NetworkSupport
 
-/// The checks of a Redis store: asks the sentinels and each primary and their replicas, and tries a lock on each
-/// primary.
+/// The checks of `dlock doctor` for a Redis store: asks the sentinels and each primary and their replicas, and tries a
+/// lock on each primary (the trial).
+///
+/// Each check gives a `Finding`, and so does an error: a diagnosis never throws. It locks only scratch names, which no
+/// client uses, and deletes their keys. `Checkup` has the lease to assume, the clocks, and the trial itself.
 struct RedisDiagnosis: Sendable {
     let configuration: RedisConfiguration
     let checkup: Checkup
@@ -39,14 +42,16 @@ struct RedisDiagnosis: Sendable {
         return findings
     }
 
-    /// The names of a trial are new, so it need not wait for a restart grace.
+    /// Makes one client of the trial. Its names are new, so it need not wait for a restart grace, in which a server
+    /// that may have lost locks grants none.
     private func makeTrialStore(_ number: Int) -> RedisStore {
         var configuration = configuration
         configuration.restartGrace = nil
         return RedisStore(configuration, on: platform.rotatingAddresses(by: number), sentinelDialer: sentinelDialer)
     }
 
-    /// Two names for each primary that can have locks.
+    /// Two scratch names for each primary that can have locks. Numbered names are tried until two hash to each primary.
+    /// With a hash tag in the key prefix, all locks are on one.
     private func scratchNames(_ store: RedisStore) async throws -> [[LockName]] {
         let base = checkup.scratchName()
         let slots = try await store.calls.router.slotsOfAllServers(until: connectDeadline)
@@ -90,7 +95,8 @@ struct RedisDiagnosis: Sendable {
             }
             let replicas = await examine(others, keys, failover, besides: findings)
             findings += replicas.findings
-            // The sentinels have said it, unless they lack a change of the last seconds.
+            // The sentinels' findings already say which replicas can take over, unless they lack a change of the last
+            // seconds.
             findings += [failover.candidates(among: replicas.facts)].compactMap(\.self).filter {
                 sentinels?.replicas == nil || $0.verdict == .warning && sentinels?.findings.contains($0) == false
             }
@@ -104,7 +110,8 @@ struct RedisDiagnosis: Sendable {
         return findings.about(server)
     }
 
-    /// The client takes an active replica for a read-only one, which is not the reason to avoid it.
+    /// Reports a server that is an active replica, as in KeyDB. The client refuses it as read-only, but the real danger
+    /// is that it takes writes, so that two servers grant the same lock.
     private func activeReplicas() async -> [Finding] {
         guard configuration.topology == .server, let server = configuration.serverNames.first else { return [] }
         let facts = try? await withProbe(server, configuration, for: .inspection, on: platform) { try await $0.facts() }
@@ -134,13 +141,14 @@ struct RedisDiagnosis: Sendable {
     }
 
     private func trial(of names: [LockName], _ store: RedisStore, _ primary: ServerProbe) async throws -> Finding {
-        // The last tokens would stay for an hour.
+        // The keys with the last fencing tokens would stay for an hour.
         let removals = try names.map { name in
             var removal = RedisCommand("DEL")
             removal.append(try store.keys(of: name))
             return removal
         }
         let finding = await checkup.trial(of: names[0].text, and: names.dropFirst().first?.text, makeTrialStore)
+        // In a task of its own, so that a cancellation does not skip the cleanup.
         _ = await Task { try? await primary.ask(removals) }.value
         return finding
     }

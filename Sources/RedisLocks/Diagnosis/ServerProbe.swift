@@ -32,6 +32,7 @@ struct ServerProbe: Sendable {
     func clock() async throws -> Finding {
         let asked = checkup.wallClock.now
         let parts = try await ask([RedisCommand("TIME")])[0].elements?.compactMap(\.number) ?? []
+        // TIME gives seconds and microseconds. The bound keeps the sum below from overflowing.
         guard parts.count == 2, parts.allSatisfy({ (0..<1 << 40).contains($0) }) else {
             return Finding.Check.clock.unseen("the server does not report its time", remedy: "Give the user +time.")
         }

@@ -10,6 +10,7 @@ final class RecentOutage: Sendable {
     private let mayBeRecent = Atomic(false)
     private let end = Mutex<LeaseClock.Instant?>(nil)
 
+    /// Records that an outage has ended.
     func ended(at now: LeaseClock.Instant) {
         end.withLock { end in
             end = now
@@ -22,6 +23,7 @@ final class RecentOutage: Sendable {
         return end.duration(to: now) < time
     }
 
+    /// Whether an outage has ended within the last ``OutagePause/length``.
     func isRecent(on clock: LeaseClock) -> Bool {
         guard mayBeRecent.load(ordering: .relaxed) else { return false }
         let now = clock.now

@@ -10,6 +10,7 @@ final class RestartGuard: Sendable {
     /// The slots are marked in this many rounds. Each round takes every 64th slot, and so reaches all nodes.
     private static let rounds = 64
 
+    /// The script argument with the length of the grace.
     private let argument: String
     private let prefix: String
     private let isClustered: Bool
@@ -40,7 +41,7 @@ final class RestartGuard: Sendable {
         return ScriptTrailer(key: mark.bytes, arguments: [argument])
     }
 
-    /// Sees what is in the way of a claim.
+    /// Reads the server's reason for not granting a lock, and records the grace if that is the reason.
     func inspect(_ blocker: Blocker, of keys: LockKeys, _ calls: ScriptCalls) {
         guard blocker.isPaused, let remaining = blocker.remaining else { return }
         noteGrace(endingIn: remaining, of: keys, calls)
@@ -77,6 +78,8 @@ final class RestartGuard: Sendable {
     func markAllSlots(beside keys: LockKeys, _ calls: ScriptCalls) async {
         let rounds = min(Self.rounds, slots.count)
         for step in 0..<rounds {
+            // The first round depends on the lock's slot, so that clients with different locks begin at different
+            // rounds.
             let first = slots.lowerBound + (keys.slot + step) % rounds
             let hasNewMark = await withTaskGroup(of: Bool.self) { group in
                 for slot in stride(from: first, to: slots.upperBound, by: rounds) {

@@ -2,6 +2,9 @@ import CRedisScripts
 
 // The Lua scripts of the Redis store. Their texts are in the module CRedisScripts. Each `sha1` must be the digest of
 // the text with its includes expanded, because a call sends only the digest to a server that knows the script.
+//
+// A claim is one request for a lock. A note is a small text that is stored beside a lock. The restart grace is the time
+// for which a server that may have lost its locks grants none.
 
 extension Script {
     /// Takes the lock, or joins the queue for it.
@@ -57,7 +60,8 @@ extension Script {
         acquire, heartbeat, free, share, release, renew, setMode, status, force, note, writeNote, mark, sift,
     ]
 
-    /// Those whose requests get a ``ScriptTrailer``. `free` and `share` get that of an acquire in their batch.
+    /// The scripts whose calls can end with a ``ScriptTrailer``: the key and arguments that tell of a restart grace or
+    /// a recent outage. `free` and `share` get that of an acquire in their batch.
     static let withTrailer = [acquire, heartbeat, release, setMode, force, mark]
 
     private convenience init(

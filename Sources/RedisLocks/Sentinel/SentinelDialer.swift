@@ -4,7 +4,7 @@ import NIOCore
 import NetworkSupport
 import Synchronization
 
-/// The network of a client whose server is named by sentinels: every name stands for the current primary.
+/// Resolves names and opens connections for a client under Redis Sentinel: every name stands for the current primary.
 ///
 /// A former primary may go on taking writes, and still calls itself a primary. So connections are opened only to the
 /// server that the sentinels have named last, and are closed as soon as one sentinel reports another one.
@@ -18,8 +18,9 @@ final class SentinelDialer: Dialer {
     }
 
     private struct State {
+        /// The primary that a majority has named last; `nil` before that, and after a sentinel has reported another.
         var trusted: HostAddress?
-        /// The last failover that a sentinel has reported, and how many it has been.
+        /// The new primary of the last failover that a sentinel has reported, and the number of such reports.
         var lastSwitch: (primary: HostAddress?, count: Int) = (nil, 0)
         var links: [Int: Link] = [:]
         var lastLink = 0
@@ -104,7 +105,8 @@ final class SentinelDialer: Dialer {
         let switches = state.withLock { $0.lastSwitch.count }
         let primary = try await sentinels.primary()
         let isFirst = try state.withLock { state throws(ConnectionFailure) in
-            // Some answers are older than that message.
+            // If a failover was reported during the poll, its answers may be older than that report, and count only if
+            // they name the same primary.
             guard state.lastSwitch.count == switches || state.lastSwitch.primary == primary else { throw Self.replaced }
             state.trusted = primary
             defer { state.checks = state.checks ?? 0 }

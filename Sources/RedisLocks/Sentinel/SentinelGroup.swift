@@ -3,10 +3,12 @@ import NIOCore
 import NetworkSupport
 import Synchronization
 
-/// Keeps connections to the sentinels, and asks them for the primary.
+/// Keeps a connection (a link) to each Redis sentinel, and asks them for the primary. A server counts as the primary
+/// only if more than half of the known sentinels name it. A poll asks all links at once.
 ///
-/// It begins with the addresses of the URL. Only if these give no majority does it connect to the sentinels that they
-/// have named, and to the same addresses again: these may be those of a load balancer.
+/// The group begins with the addresses of the URL. Only if these give no majority does it connect to the sentinels that
+/// they have named (peers), and to the same addresses again: a "shared" address may be that of a load balancer. The
+/// last resort is a search, which opens many connections to each shared address.
 final class SentinelGroup: Sendable {
     private struct State {
         var links: [SentinelLink] = []
@@ -20,6 +22,7 @@ final class SentinelGroup: Sendable {
 
     /// How long a poll waits for further answers when a majority has answered, and does not agree.
     private static let stragglerTime = Duration.milliseconds(250)
+    /// The most peers that get a link, and the most connections of one search.
     private static let maximumPeers = 32
     /// How many connections a search opens to each address, and the time between searches.
     private static let searchWidth = 12
@@ -154,11 +157,13 @@ final class SentinelGroup: Sendable {
         keep(all, ids: ids, trials: trials)
         let peers = poll.peers
         if !peers.isEmpty { state.withLock { $0.peers = peers } }
+        // Sentinels may know one server under different names, which their addresses then unite.
         if poll.primary == nil, poll.candidates.count > 1 { poll.unite(by: await resolve(poll.candidates)) }
         return poll
     }
 
-    /// Keeps one link to each sentinel behind an address.
+    /// Keeps one link to each sentinel behind an address. `trials` are the extra links of a poll, which are dropped
+    /// unless they have answered. `ids` has the sentinel's ID for each link that has answered.
     private func keep(_ links: [SentinelLink], ids: [String?], trials: [SentinelLink]) {
         var seen: Set<[String]> = []
         let needless = zip(links, ids).filter { link, id in

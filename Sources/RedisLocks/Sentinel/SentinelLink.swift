@@ -2,7 +2,10 @@ import DistributedLocks
 import NetworkSupport
 import Synchronization
 
-/// The connection to one sentinel: asks it, and reports when it names another primary.
+/// The connection to one Redis sentinel: asks it for the primary, and reports when it names another one.
+///
+/// A change arrives as a Pub/Sub message, or shows in the regular ``check(trusted:until:)``. A reconnect is reported
+/// too, since messages may have been missed. The caller polls all sentinels to decide which server is the primary.
 final class SentinelLink: Sendable {
     /// A change that one sentinel reports between two polls of all sentinels.
     enum Notification: Hashable, Sendable {
@@ -108,6 +111,7 @@ final class SentinelLink: Sendable {
                 ?? (error as? RequestFailure)?.lockError(store: store) ?? error as? LockError
             failure = ConnectionFailure(lockError ?? .unreachable(store: store, reason: "no answer"))
         }
+        // A `.passing` failure is a temporary one.
         if failure.kind == .passing, client.isHopeless { failure.kind = .unusable }
         if failure.kind == .denied { failure.reason += " (see sentinel-user and sentinel-password-file)" }
         if !failure.reason.hasPrefix("\(name)") { failure.reason = "\(name): \(failure.reason)" }

@@ -1,4 +1,8 @@
-/// How long a closing store waits for the steps of a Sentinel failover.
+/// How long a closing store waits for the steps of a Redis Sentinel failover.
+///
+/// A new primary may lack a release that the old one has confirmed, and the lock would stay held for a whole lease. So
+/// a closing store asks the sentinels whether a failover is under way, and repeats its recent releases afterwards. Each
+/// wait is a small part of the request timeout plus some round trips, and never more than that timeout.
 struct FailoverTimes {
     let requestTimeout: Duration
     /// The round-trip time to a sentinel.

@@ -1,11 +1,11 @@
 import DistributedLocks
 import Synchronization
 
-/// Remembers when all keys of a server were last scanned for locks, and which locks that scan found.
+/// Remembers when all keys of a Redis server were last scanned for locks, and which locks that scan found.
 ///
-/// A listing finds locks by their companion keys. A lock that a client of an older version has held for more than an
-/// hour has none, so only a scan of all keys finds it. That scan takes the server much longer, so it runs at most once
-/// a minute, however often locks are listed.
+/// A listing finds locks by their companion keys: those beside the lock's own, such as the one with its last fencing
+/// token. A lock that a client of an older version has held for more than an hour has none, so only a scan of all keys
+/// finds it. That scan takes the server much longer, so it runs at most once a minute, however often locks are listed.
 final class ThoroughScan: Sendable {
     private struct State {
         var next: LeaseClock.Instant?

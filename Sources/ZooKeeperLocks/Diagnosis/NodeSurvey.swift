@@ -3,6 +3,9 @@ import NetworkSupport
 
 /// Scans the locks directly below the path of a URL for two kinds of contender nodes: those that are not ephemeral, and
 /// so never go away, and those of programs whose recipe ignores our nodes. The scan reads the data of no node.
+///
+/// This is a part of `dlock doctor` for ZooKeeper. A contender is the node of one holder or waiter, below the lock's
+/// node. A recipe is a library's way to name these nodes: two programs exclude each other only if their recipes agree.
 struct NodeSurvey {
     /// The text before the sequence number in the node names of other programs, and the recipes whose nodes these
     /// programs wait for.

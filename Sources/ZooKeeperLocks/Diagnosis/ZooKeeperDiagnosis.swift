@@ -1,9 +1,11 @@
 import DistributedLocks
 import NetworkSupport
 
-/// The checks of a ZooKeeper store: queries the servers, scans the nodes, and tries a lock.
+/// The checks of `dlock doctor` for a ZooKeeper store: queries the servers, scans the nodes, and tries a lock (the
+/// trial). Each check gives a `Finding`, and so does an error. `Checkup` has the clocks, and the trial itself.
 ///
-/// The path of the URL is not made. If it is missing, all happens below the last node on the way that exists.
+/// A diagnosis writes only nodes with scratch names, and deletes them. It does not make the path of the URL: if that is
+/// missing, all happens below the last node on the way that exists.
 struct ZooKeeperDiagnosis: Sendable {
     private let configuration: ZooKeeperConfiguration
     private let checkup: Checkup
@@ -21,6 +23,7 @@ struct ZooKeeperDiagnosis: Sendable {
             return [.noConnection(error)]
         }
         let findings = await diagnosis.run()
+        // Each cleanup in this file runs in a task of its own, so that a cancellation does not skip it.
         await Task { await diagnosis.root.close() }.value
         return findings
     }
@@ -121,7 +124,8 @@ struct ZooKeeperDiagnosis: Sendable {
         return found
     }
 
-    /// Makes and deletes a node that goes with the session. That shows the rights, and the clock of the leader.
+    /// Makes and deletes an ephemeral node. That shows this client's rights, and by the node's time of creation the
+    /// clock of the leader.
     private func probe(below place: String) async throws -> [Finding] {
         let (path, shown) = ("\(place)/\(checkup.scratchName())", place.isEmpty ? "/" : place)
         let remedy =

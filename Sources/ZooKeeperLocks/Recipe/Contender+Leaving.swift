@@ -6,6 +6,10 @@ import NetworkSupport
 //
 // A claim that does not wait (`isImpatient`) must not give up for another such claim that is about to leave, or both
 // would miss a free lock. So it stays in the queue until a node ahead of it proves to be a holder's.
+//
+// A claim is one request for a lock, and `Contender` is its state machine: each function returns the next step, and
+// `asked`, `leaving` and `described` take the replies. `order` has the nodes ahead, `blocker` is the one to wait for,
+// and `contention` is the report for the caller. A thrown `Detour` is the step to take after a request has failed.
 
 extension Contender {
     /// How many holders are named to a caller that cannot have the lock.
@@ -22,6 +26,7 @@ extension Contender {
     /// The nodes of the first in the queue were read, by a claim that does not want to wait.
     mutating func asked(_ order: ContenderOrder, _ blocker: String, _ outcomes: [Outcome]) throws(Detour) -> Step {
         for outcome in outcomes {
+            // The claim's nodes are gone with their session, so a reply from another session makes it begin anew.
             guard try answer(outcome, { $0.list() }).sessionID == own?.sessionID else { return begin() }
         }
         contention.describe(outcomes)
@@ -30,6 +35,9 @@ extension Contender {
 
     /// Whether a node that was read is that of a holder: it is there, and not that of a claim that may be about to
     /// leave.
+    ///
+    /// A holder that did not want to wait shows that it holds the lock by setting its node's rights again. That raises
+    /// `aversion`, their version, and wakes no waiter.
     private static func showsHolder(_ outcome: Outcome) -> Bool {
         switch outcome.answered {
         case .success(.data(let data, let stat)): !NodeText(data, stat).isAsking || stat.aversion > 0
@@ -60,6 +68,7 @@ extension Contender {
         }
         let nodes = (own?.paths ?? []).map(plan.node)
         own = nil
+        // None of the nodes ahead was a holder's, so the lock may be free. The claim queues again, and stays this time.
         if isImpatient, !isStaying, reads > 0, order != nil, !outcomes.prefix(reads).contains(where: Self.showsHolder) {
             isStaying = true
             return begin()

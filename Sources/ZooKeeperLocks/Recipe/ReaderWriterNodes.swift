@@ -1,10 +1,13 @@
 import DistributedLocks
 
-/// The nodes that one claim has as a reader, those that it has as the writer, and the transactions that switch between
-/// them.
+/// The ZooKeeper nodes that one claim (request for a lock) has as a reader, those that it has as the writer, and the
+/// transactions that switch between them.
 ///
 /// Both sets have the same sequence numbers, so that the claim keeps its place in the queue. Curator does the same when
 /// a writer becomes a reader (https://issues.apache.org/jira/browse/CURATOR-621).
+///
+/// A forced release first writes into a holder's nodes. The transactions check the nodes' versions, and so fail after
+/// it.
 struct ReaderWriterNodes: Hashable, Sendable {
     /// The paths of the reader's nodes.
     let reader: [String]
@@ -16,8 +19,8 @@ struct ReaderWriterNodes: Hashable, Sendable {
     ///
     /// - Parameters:
     ///   - nodes: The nodes that the claim has now, in either mode.
-    ///   - owner: The owner of the claim.
-    ///   - recipe: Whose names the nodes have.
+    ///   - owner: The ID of the claim, which is in the names of its nodes.
+    ///   - recipe: The library, such as Curator or kazoo, whose way to name nodes is used.
     init?(_ nodes: ClaimNodes, _ owner: OwnerID, recipe: ZooKeeperRecipe) {
         let names = [ContenderNode.Kind.shared, .exclusive].map {
             NodePrefixes(owner, recipe: recipe, kind: $0).prefixes
@@ -36,7 +39,7 @@ struct ReaderWriterNodes: Hashable, Sendable {
     /// All of them.
     var all: [String] { reader + writer }
 
-    /// Makes a reader of the writer.
+    /// Turns the writer into a reader.
     ///
     /// A waiter may assume that it holds the lock as soon as the writer's node is gone. So the transaction first
     /// changes the node's data: the waiter gets that event instead of the deletion, and checks the queue again.

@@ -3,6 +3,9 @@ import Synchronization
 
 /// The claims that hold a lock: their nodes, and the report of their loss. A lock is lost when another client deletes
 /// or revokes one of its nodes, or when its session ends. So the session is kept alive while there are holders.
+///
+/// A claim is one request for a lock, and its owner is its ID. A claim that is lost or given up stays in the table as
+/// `.pending` until its nodes are gone. Its loss is reported once, and never after it was given up.
 extension ZooKeeperClaims {
     /// What is known of a claim that is held.
     struct Holding: Sendable {
@@ -19,7 +22,7 @@ extension ZooKeeperClaims {
         let clear: @Sendable (ClaimNodes, LossReason) -> Void
     }
 
-    /// Adds a lock.
+    /// Records that a claim holds its lock.
     ///
     /// - Returns: The signals for the holder; `nil` if the store is closed.
     func hold(_ claim: LockClaim, _ holding: Holding) -> HolderSignals? {
@@ -108,7 +111,7 @@ extension ZooKeeperClaims {
         }
     }
 
-    /// Some nodes of the holders, different ones with each call.
+    /// The first nodes of at most `count` holders. Successive calls go round all holders.
     func sample(_ count: Int) -> [String] {
         state.withLock { state in
             let paths = state.table.all.compactMap { $0.hold?.nodes.paths[0] }

@@ -1,7 +1,10 @@
 import DistributedLocks
 import Synchronization
 
-/// The claims of a store. A claim has an entry for as long as the ensemble may have nodes of it.
+/// The claims of a ZooKeeper store. A claim is one request for a lock, from its acquire to its release, and its owner
+/// is its ID. It is waiting, held, or pending (neither).
+///
+/// A claim has an entry for as long as the ensemble may have nodes of it, so that a release knows what to delete.
 final class ZooKeeperClaims: Sendable {
     /// Which nodes the release of a claim has to delete.
     enum Nodes: Hashable, Sendable {
@@ -16,6 +19,7 @@ final class ZooKeeperClaims: Sendable {
 
     struct State {
         var table = ClaimTable<Nodes, Wait, Holding>()
+        /// Limits the total length of the paths of the session's nodes.
         var budget: SessionBudget
         /// The holders by the paths of their nodes.
         var owners: [String: OwnerID] = [:]
@@ -85,7 +89,10 @@ extension ZooKeeperClaims {
     /// The number of the last connection.
     var connection: Int { state.withLock { $0.connections } }
 
-    /// A claim waits until ``endWait(of:)``. It is unsure at once if `connection` is given, and is not the last one.
+    /// Registers the wait of a claim, until ``endWait(of:)``.
+    ///
+    /// `connection` is the number of the connection on which the claim has read the queue. If the client has
+    /// reconnected since, the wait gets `.unsure` at once, as from a reconnect during the wait.
     func beginWait(of claim: LockClaim, _ wait: Wait, knowing connection: Int?) {
         let end = state.withLock { state -> WaitEnd? in
             guard !state.table.isClosed else { return .failed(closedError) }
@@ -106,7 +113,7 @@ extension ZooKeeperClaims {
         for entry in state.withLock({ $0.table.inOrder }) { entry.wait?.yield(.failed(error)) }
     }
 
-    /// The client has connected anew, and may have other rights.
+    /// The client has connected anew, and may have other rights. So all waiters get `.unsure`.
     func connected() {
         let entries = state.withLock { state in
             state.connections += 1

@@ -2,6 +2,9 @@ public import DistributedLocks
 import Synchronization
 
 // Removes other clients' claims from a ZooKeeper lock: holders by a forced release, and single waiters.
+//
+// A claim is one request for a lock, and has ephemeral nodes in the lock's queue. A holder is told before its nodes are
+// deleted, so that it can learn of the loss before its successor has the lock.
 
 extension ZooKeeperStore {
     /// Deletes the nodes of the holders of a name; see `LockStore.forceRelease`.
@@ -42,6 +45,7 @@ extension ZooKeeperStore {
             let isLast = left.withLock { $0.remove(path) != nil && $0.isEmpty }
             if isLast { gone.open(()) }
         }
+        // A change of the data is a notice, not a departure. Any other event ends the wait for that holder.
         let watches = holders.map { holder in
             Watch { event in if event?.kind != .dataChanged { leave(holder.paths[0]) } }
         }
@@ -60,8 +64,8 @@ extension ZooKeeperStore {
         for (holder, outcome) in zip(holders, outcomes.dropFirst(notices.count)) {
             if case .success(let answer) = outcome, case .failure(.noNode) = answer.result { leave(holder.paths[0]) }
         }
-        // Not one of the store's timers, which end with the store: the watch may not have been set, or be used up by
-        // then.
+        // The time limit is a task, since the store's timers end with the store. The watches cannot be relied on to end
+        // the wait: one may not have been set, or be used up.
         let waiter = gone.enter()
         let limit = Task(executorPreference: executor) { [clock] in
             try? await clock.sleep(for: Self.courtesy)

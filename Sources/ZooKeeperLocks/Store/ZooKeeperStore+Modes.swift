@@ -4,6 +4,10 @@ import NetworkSupport
 // Upgrades and downgrades of a held ZooKeeper lock. Each replaces the claim's nodes by those of the other mode
 // (`ReaderWriterNodes`), and the claim has nodes in the queue throughout. A request whose reply is lost is repeated, so
 // each step also recognizes the result of an earlier attempt.
+//
+// A claim is one request for a lock, and its owner is its ID. An upgrade turns a reader into the writer, and is refused
+// if the lock has any other claim. A node's `czxid`, the ID of the transaction that made it, is the fencing token.
+// `.badVersion` means that a forced release has written into the claim's nodes.
 
 /// A held claim that is about to have other nodes.
 private struct ChangingClaim {
@@ -36,6 +40,7 @@ extension ZooKeeperStore {
             claims.endChange(owner, holding.nodes)
             throw LockError.unsupported(store: label, feature: feature)
         }
+        // Until the outcome is known, a release has to delete the nodes of both modes.
         claims.note(.known(modes.all), of: claim)
         let changing = ChangingClaim(owner: owner, holder: holding.holder, nodes: holding.nodes, modes: modes)
         let change = try await untilAnswered { deadline in
@@ -109,6 +114,7 @@ extension ZooKeeperStore {
             case nil: return nil
             }
         }
+        // Version 1, since `becomeWriter` writes into these nodes once.
         let writer = Change.held(ClaimNodes(sessionID: session, czxid: made.czxid, paths: modes.writer, version: 1))
         let existing = Set(children.filter { ContenderNode($0) != nil }.map { "\(directory)/\($0)" })
         // Another client has deleted one of them.
@@ -136,6 +142,7 @@ extension ZooKeeperStore {
             throw LockError.storeFailed(store: label, reason: "it has not answered a transaction")
         }
         let errors = results.lazy.compactMap { result in if case .failed(let error) = result { error } else { nil } }
+        // The other operations of a failed transaction report one of these two codes.
         return errors.first { $0 != .ok && $0 != .runtimeInconsistency }
     }
 

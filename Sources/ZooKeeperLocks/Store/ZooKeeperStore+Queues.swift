@@ -1,6 +1,10 @@
 import DistributedLocks
 
 // Reads the holders and waiters of locks and semaphores from their nodes. These functions only read.
+//
+// A claim is one request for a lock. Those for a lock are contenders: sequential nodes in its queue. Those for a
+// semaphore have a node for their permit, and take a mutex while they acquire it. A node's `czxid` orders it by its
+// creation, and its `ephemeralOwner` is its session.
 
 extension ZooKeeperStore {
     /// Where the nodes of a name are, and what is below its ``LockNodes/queue``.
@@ -29,6 +33,7 @@ extension ZooKeeperStore {
 
     /// The claims in each queue, in their order.
     private func contenders(of locks: [ListedLock]) async throws -> [[LockQueue.Claim]] {
+        // An order is `nil` if the sequence numbers do not tell it. The claims are then sorted by their creation.
         let orders = locks.map { ContenderOrder.order(of: $0.nodes) }
         let paths = zip(locks, orders).map { lock, order in
             let nodes = order ?? lock.nodes.filter { ContenderNode($0) != nil }

@@ -1,6 +1,10 @@
 import SystemCLibrary
 
-/// All files of a store are opened here. They have the right mode, whatever the umask.
+/// Opens and creates all files of the store that keeps locks in a folder. Each file gets the right mode, whatever the
+/// umask: private to the user, or shared if the store is for a Unix `group`.
+///
+/// A member of that group can replace any entry of the folder at any time. So with a group, a file is checked before it
+/// is trusted or its mode is changed; `GroupFiles` does that for existing files.
 extension LockDirectory {
     private var mode: mode_t { group == nil ? 0o600 : GroupFiles.mode }
 
@@ -39,10 +43,10 @@ extension LockDirectory {
         return file
     }
 
-    /// Creates the named pipe of a session.
+    /// Creates the named pipe on which a session (one open store in one process) gets the messages of other sessions.
     func createPipe(_ name: String) throws(PlatformErrno) -> Descriptor {
         _ = try PlatformErrno.check { sessions.withNumber { mkfifoat($0, name, 0o600) } }
-        // A member of the group may have replaced it.
+        // A member of the group may have replaced the new pipe, or linked another file to its name.
         let isNew = { (info: stat) in info.kind == S_IFIFO && info.st_uid == geteuid() && info.st_nlink <= 1 }
         guard let entry = try sessions.attributes(of: name) else { throw PlatformErrno(code: ENOENT) }
         guard isNew(entry) else { throw GroupFiles.refusal }
@@ -53,6 +57,7 @@ extension LockDirectory {
         }
         let pipe = try Descriptor.openUntimed(name, in: sessions, O_RDWR | O_NONBLOCK | O_NOCTTY)
         guard group != nil else { return pipe }
+        // The entry may also have been replaced between the check above and the open.
         let info = try pipe.attributes()
         guard isNew(info), FileIdentity(info) == FileIdentity(entry) else { throw GroupFiles.refusal }
         try pipe.setMode(mode)

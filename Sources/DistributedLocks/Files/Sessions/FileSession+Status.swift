@@ -1,10 +1,15 @@
 // What a session of the file store does besides locking: it reads the status of a lock, signals changes to the readers
 // of that status, and removes waiters or holders by force.
+//
+// A session is one open store in one process. Each lock has a file with its queue, and `attempt` runs a critical
+// section on that file, or returns `.busy`. A mark is the summary of a queue entry: its session, the ID of its request
+// (`owner`), and a fencing token if it is a holder's. The message `.review` makes a session read the file again.
 
 extension FileSession {
     /// The holders and waiters with live sessions.
     ///
-    /// If the name `isObserved`, the thread watches the holders. It removes one that dies, which changes the file.
+    /// If the name `isObserved`, the session's background thread watches the holders. It removes one that dies, which
+    /// changes the file, and so signals the readers.
     func status(of name: LockName, isObserved: Bool) throws(LockError) -> Section<LockStatus> {
         var marks: [QueueMark<SessionTag>] = []
         let section = try attempt(name, creating: false) { queue, step throws(LockError) -> LockStatus in
@@ -17,6 +22,7 @@ extension FileSession {
             return try queue.status(of: name) { $0.kept.map { max(remaining($0), .zero) } }
         }
         if case .done(let status) = section, directory.group != nil { return .done(withUsers(status, marks)) }
+        // A file that an earlier version of this package uses has another format.
         guard case .former(let file) = section else { return section }
         let holders = file.holders.map { $0.participant(remaining: $0.tag.kept.map { max(remaining($0), .zero) }) }
         return .done(
@@ -24,7 +30,8 @@ extension FileSession {
         )
     }
 
-    /// Adds the owners of the sessions' files. The user database may be slow, so no lock file is guarded meanwhile.
+    /// Adds the Unix users that own the sessions' files. The user database may be slow, so this runs outside the
+    /// critical section.
     private func withUsers(_ status: LockStatus, _ marks: [QueueMark<SessionTag>]) -> LockStatus {
         var (names, users) = ([UInt32: String](), [OwnerID?: String]())
         for mark in marks {
@@ -74,7 +81,7 @@ extension FileSession {
             try pruneAll(&queue, &step)
             try queue.walk(queue.allPositions) { _, mark in
                 if mark.tag.session != id { deliver(.review, mark) }
-                // The holders, and the first waiter.
+                // The walk goes on past each holder, and so ends with the first waiter.
                 return mark.token != nil
             }
             let removed = try queue.removeHolders(meantBy: condition, of: name, step.context, &step.news)
