@@ -4,7 +4,7 @@ import SwiftASN1
 /// What makes one certificate unfit for its place in a chain, whoever has issued it.
 ///
 /// The extension of ``Certificate`` below finds the flaws. Its rules follow `openssl verify -purpose sslserver
-/// -auth_level 2`; docs/operating/tls.md lists the differences.
+/// -auth_level 2`; docs/internals/certificates.md lists the differences.
 enum CertificateFlaw: Hashable, Sendable, CustomStringConvertible {
     case expired(UnixTime)
     case notYetValid(UnixTime)

@@ -1,6 +1,6 @@
 /// A CA file, and the certificates that a server sends.
 struct ChainCase: Sendable {
-    /// A deliberate difference from OpenSSL, by its words in `docs/operating/tls.md`.
+    /// A deliberate difference from OpenSSL, by its words in `docs/internals/certificates.md`.
     enum Difference: String, CaseIterable {
         case addressConstraints = "name constraints for IP addresses"
         case constraintsAboveAnchor = "name constraints of a root"

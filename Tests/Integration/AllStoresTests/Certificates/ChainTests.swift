@@ -18,7 +18,8 @@ import Testing
     }
 
     @Test func `The TLS manual lists each verdict that differs from OpenSSL on purpose`() throws {
-        let page = URL(filePath: #filePath).appending(path: "../../../../../docs/operating/tls.md").standardized
+        let page = URL(filePath: #filePath).appending(path: "../../../../../docs/internals/certificates.md")
+            .standardized
         let text = try String(contentsOf: page, encoding: .utf8)
         #expect(ChainCase.Difference.allCases.filter { !text.contains($0.rawValue) } == [])
     }
