@@ -19,8 +19,8 @@
 
 #include "signals.h"
 
-// Runs the executable of `dlock` again. The guard and the heir, which clean up after a killed `dlock`, are forks that
-// cannot run Swift code, so they execute `dlock` to release its locks.
+// This file runs the executable of `dlock` again. The guard and the heir, which clean up after a killed `dlock`, are
+// forks that cannot run Swift code, so they execute `dlock` to release its locks.
 //
 // That may happen long after the start, so `dlock` opens its executable at startup: the descriptor stays valid if the
 // file is upgraded or removed. Without /proc, the absolute path is the fallback.
@@ -68,7 +68,9 @@ void dlock_program_execute(const char *const *arguments, const char *const *envi
             return;
         }
     }
-    // A TERM to all processes, as from systemd, must not end the one that releases the locks.
+    // A TERM to all processes, as from systemd, must not end the one that releases the locks. The first call only marks
+    // all signals as ignored; the second applies that and unblocks them. `false` makes no exception for SIGTTIN and
+    // SIGTTOU.
     dlock_signals_ignore_all();
     dlock_signals_reset(false);
     if (path != NULL) {

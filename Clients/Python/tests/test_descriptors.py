@@ -179,7 +179,12 @@ class DescriptorTests(LocksTest):
         self.assertEqual(words, ["True", "ok"])
 
     def test_the_loss_of_any_one_descriptor_is_noticed_or_harmless(self):
-        """The channel leads to dlock, so its loss ends the lease. The doorbell only wakes waiting threads, and is replaced."""
+        """The channel leads to dlock, so its loss ends the lease. The doorbell only wakes waiting threads, and is replaced.
+
+        A doorbell is a socket pair (`_bell`, `_button`) and a copy of the channel's output. It belongs to `_lines[None]`,
+        the queue of native threads that wait for a reply. That queue is made only when a reply does not come at once, so
+        the program repeats `try_acquire` until one is slow enough.
+        """
         words = self.run_program("""
             for name in ("channel._input", "channel._output", "doorbell._output", "doorbell._bell", "doorbell._button"):
                 with Locks(STORE, dlock=DLOCK) as locks:

@@ -17,7 +17,7 @@ from .test_asyncio import in_loop
 
 class WaitLostTests(LocksTest):
     def start_waiters(self, lease):
-        """Two threads, and a task in a third."""
+        """Starts three waits for the loss: two in threads, and one in an asyncio task on a third thread."""
         waiters = [self.threads.submit(lease.wait_lost) for _ in range(2)]
         waiters.append(self.threads.submit(asyncio.run, lease.wait_lost_async()))
         wait_until(lambda: len(lease._request.observers) == len(waiters))
@@ -69,7 +69,9 @@ class WaitLostTests(LocksTest):
         self.assert_held("a")
         self.assertFalse(lease._request.observers)
         with self.rival.lock("b"):
-            waiter = self.threads.submit(self.locks.acquire, "b")  # It would hang behind a waiter that has stayed in line.
+            # All waiting threads of a client form one line, whose first reads the child's replies for all. If a timed-out
+            # `wait_lost` were still first in that line, this acquire would hang.
+            waiter = self.threads.submit(self.locks.acquire, "b")
             self.wait_for_waiters("b", 1)
         waiter.result().release()
         lease.release()

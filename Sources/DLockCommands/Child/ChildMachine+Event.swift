@@ -7,7 +7,7 @@ extension ChildMachine {
     enum Event: Sendable, Hashable {
         /// This process has received this signal.
         case received(Int32)
-        /// This signal has stopped the child.
+        /// The child was stopped by the given signal.
         case stopped(Int32, isForeground: Bool)
         /// The child runs again after a stop.
         case continued(isForeground: Bool)
@@ -15,7 +15,7 @@ extension ChildMachine {
         case ended(ChildExit)
         /// Nothing that belongs to the command can still run, as an answer to ``Effect/awaitGroup``.
         case groupEnded
-        /// The group still runs a while after the end of the command, as an answer to ``Effect/limitGroup``.
+        /// The child ended a while ago, but others of its group still run, as an answer to ``Effect/limitGroup``.
         case groupLingers
         /// The group has had as long to end as the user allows, as an answer to ``Effect/limitGroup`` or
         /// ``Effect/limitGrace``.
@@ -26,7 +26,7 @@ extension ChildMachine {
         /// This process has been resumed, as an answer to ``Effect/stopSelf``, ``Effect/stopJob`` or
         /// ``Effect/checkResumption``.
         ///
-        /// `mayContinue` tells whether the lock is still held.
+        /// `mayContinue` tells whether the lock is still held, so that the child may run again.
         case resumed(mayContinue: Bool, isForeground: Bool)
         /// The kernel has refused to stop this process, as an answer to ``Effect/stopSelf`` or ``Effect/stopJob``.
         ///

@@ -13,9 +13,9 @@ import SystemCLibrary
 /// lock             wait for the end of its work     `dlock release --fd`
 /// ```
 ///
-/// The script continues only when the lock is held and a guard exists: a process that ends the work if the keeper dies,
-/// or is stopped until the lease runs out. The lock is released only after the work has ended. If the lock is lost
-/// first, the keeper ends the work.
+/// The script continues only when the lock is held and a guard exists. The guard is a process that ends the work if the
+/// keeper dies, or if the keeper stays stopped until the lease runs out. The lock is released only after the work has
+/// ended. If the lock is lost first, the keeper ends the work.
 struct Keeper {
     private let arguments: HoldArguments
     private let front: HoldFront
@@ -39,7 +39,7 @@ struct Keeper {
         }
     }
 
-    /// Runs the hold, and prints its errors. The script sees the result only if it has not got the lock.
+    /// Runs the hold, and prints its errors. The script sees the exit status only if it has not got the lock.
     func run() async -> ChildExit {
         let end: ChildExit
         do {
@@ -61,7 +61,7 @@ struct Keeper {
         try front.watch(includingOutput: arguments.printsEnvironment, interrupting: signals)
         let (leases, signal) = await signals.interrupting { try await acquire() }
         if let signal { return .signalled(signal) }
-        // From here on a signal is meant for the script, so none may interrupt the release.
+        // `signals: nil`: from here on a signal is meant for the script, so none may interrupt the release.
         let held = HeldLocks(leases: try leases.get(), requester: requester, limits: arguments.limits, signals: nil)
         // `handOut` declares that work begins under the leases, and fails if one is already lost.
         if let loss = held.leases.handOut() { throw loss }
@@ -76,6 +76,7 @@ struct Keeper {
         watch.inform(work)
         var isLost = false
         // The leases are checked again: this process may have been stopped before the guard had its deadlines.
+        // Dismissing the front lets the script continue, and fails if the front has died.
         if held.leases.state.isValid, front.dismiss() {
             isLost = await protect(work, under: held, watch)
         }
@@ -83,6 +84,7 @@ struct Keeper {
 
         // Phase 3: release the locks.
         let ended = work.finish()
+        // So far `isLost` only covers a loss that `protect` has printed. `releaseAfterWork` reports any other.
         if isLost {
             await held.release()
         } else {
@@ -105,7 +107,7 @@ struct Keeper {
         }
     }
 
-    /// Changes to the root folder, since the script could not unmount the keeper's current folder.
+    /// Changes to the root folder. Otherwise the keeper would keep the script from unmounting its current folder.
     private func leaveFolder() {
         if !requester.choice.needsCurrentFolder() { _ = chdir("/") }
     }
@@ -125,6 +127,7 @@ struct Keeper {
         defer { limit?.cancel() }
         var hasReported = false
         await work.supervise(orders: watch.orders) {
+            // This closure runs at most once, just before TERM is sent.
             limit = Task { try await limitCleanup(watch) }
             // A blocked standard error must not delay the signals. The loss is then printed after the release.
             guard !Console.errorIsBlocked else { return }

@@ -3,7 +3,8 @@
 struct ResourceName: Hashable, Sendable {
     let bytes: [UInt8]
 
-    /// The limit in bytes, chosen so that the label which shows a held resource (``PoolEntry``) fits on every store.
+    /// The limit in bytes, which is checked where a pool's resources are validated, not here. A holder publishes the
+    /// name in the label of a claim (``PoolEntry``), and that label must fit on every store.
     static let maximumLength = 128
 
     init(_ bytes: some Sequence<UInt8>) { self.bytes = Array(bytes) }

@@ -2,8 +2,8 @@ import DistributedLocks
 import NetworkSupport
 import Synchronization
 
-/// Deletes idle Leases that this package has created. The clients that create Leases also sweep, so no controller is
-/// needed.
+/// Deletes the Kubernetes Lease objects that this package has created and that have been idle for ten minutes. The
+/// clients that create Leases also sweep, so no controller is needed.
 ///
 /// A label divides the Leases into groups, and a sweep usually lists only one. A deletion names the `uid` and the
 /// version that were found idle, so the server refuses it if the Lease has been used since.
@@ -11,6 +11,7 @@ final class LeaseSweeper: Sendable {
     private struct State {
         /// Opens when the current sweep has ended; `nil` if none runs.
         var running: Latch<Void>?
+        /// The earliest start of the next sweep.
         var notBefore: LeaseClock.Instant?
     }
 
@@ -26,7 +27,7 @@ final class LeaseSweeper: Sendable {
 
     init(_ cache: LeaseCache) { self.cache = cache }
 
-    /// Sweeps a random group, after one creation in eight.
+    /// Sweeps a random group, with a probability of one in eight.
     func leaseCreated() {
         let random = api.platform.random
         if random.next() % 8 == 0 { start(group: random.next() % LeaseObject.groups) }
@@ -35,7 +36,7 @@ final class LeaseSweeper: Sendable {
     /// Sweeps all groups, since a ResourceQuota has refused a new Lease.
     func quotaExceeded() { start(group: nil) }
 
-    /// Waits for a running sweep while the store closes. Otherwise short commands would never complete one.
+    /// Waits for a running sweep while the store closes. Otherwise short-lived processes would never finish a sweep.
     func finish(until deadline: LeaseClock.Instant) async {
         await state.withLock { $0.running }?.wait(until: deadline, on: api.clock)
     }
@@ -81,7 +82,7 @@ final class LeaseSweeper: Sendable {
         view.object?.isGarbage(at: view.server.date, margin: api.cluster.configuration.clockMargin) ?? false
     }
 
-    /// Deletes a Lease, unless it has changed since `view`.
+    /// Deletes a Lease, unless it has changed since `view`. The server then replies 409, which does not throw.
     func delete(_ view: LeaseView) async throws(APIFailure) {
         guard let metadata = view.object?.metadata else { return }
         let body: JSON = ["preconditions": ["uid": metadata["uid"], "resourceVersion": metadata["resourceVersion"]]]

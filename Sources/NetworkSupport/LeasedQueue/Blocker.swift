@@ -2,18 +2,20 @@ package import DistributedLocks
 
 /// A server's description of what keeps a queued claim from getting its lock.
 ///
-/// A waiter is normally woken by a message, when a release hands the lock over to it. An expiring lease sends no such
-/// message, and some holders never do. So the client uses this value to decide when its waiters must ask again.
+/// A waiter (a queued claim) is normally woken by a message, when a release hands the lock over to it. No message comes
+/// when a lease expires, or from a holder that does not hand over. So the client uses this value to decide when its
+/// waiters must ask again.
 package struct Blocker: Hashable, Sendable {
     /// Whether the holders will hand the lock over to the next waiter. A holder that uses another lock library will
     /// not, and neither will one whose release is deferred, since its lock just expires on the server.
     package let handsOver: Bool
-    /// The time until a holder's lease may expire, when the first waiter asks again; `nil` if no lease expires.
+    /// The time until a holder's lease may expire; `nil` if no lease expires. The first waiter asks again then.
     package let remaining: Duration?
     package let holders: [Holder]
     /// The time between heartbeats if the store dictates it; `nil` if the client derives it from the lease.
     package var heartbeatInterval: Duration?
-    /// Whether the server grants no lock at all for the ``remaining`` time, as in the restart grace of Redis.
+    /// Whether the server grants no lock at all for the ``remaining`` time. The Redis store pauses like this after a
+    /// restart of the server, which may have forgotten its holders.
     package var isPaused = false
 
     package init(handsOver: Bool, remaining: Duration?, holders: [Holder]) {

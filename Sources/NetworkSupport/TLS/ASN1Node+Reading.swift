@@ -18,13 +18,14 @@ extension ASN1Node {
     /// The number of a context-specific tag.
     var tag: UInt? { identifier.tagClass == .contextSpecific ? identifier.tagNumber : nil }
 
-    /// `nil` for another type, and for an object identifier that has a UUID, which is too large for swift-asn1.
+    /// `nil` for another type, and for an identifier with a UUID as a component, which is too large for swift-asn1.
     var objectIdentifier: ASN1ObjectIdentifier? { try? ASN1ObjectIdentifier(berEncoded: self) }
 
     /// Whether this is the boolean true. The type is checked first, since swift-asn1's errors use slow reflection.
     var isTrue: Bool { identifier == .boolean && (try? Bool(berEncoded: self)) == true }
 
-    /// An integer with any tag, such as a path length. A negative or unreadable one gives 0, the strictest limit.
+    /// Reads an integer, whatever its tag, as a limit such as the path length of a CA. A negative or unreadable one
+    /// gives 0, the strictest limit.
     var limit: Int {
         guard bytes != nil, let value = try? Int(derEncoded: self, withIdentifier: identifier) else { return 0 }
         return max(value, 0)

@@ -11,9 +11,10 @@ struct ConnectionHandle: Sendable {
     let server: ServerName
     let usesTLS: Bool
     let method: Login.Method
-    /// The pid of the server process, as the login has announced it. A pooler makes one up.
+    /// The pid of the server process, as announced at login. A pooler such as PgBouncer announces a made-up one.
     let process: Int32?
 
+    /// Must be called on `eventLoop`.
     init(_ connection: PostgresConnection, to server: ServerName, on eventLoop: any EventLoop) {
         (bound, self.server) = (NIOLoopBound(connection, eventLoop: eventLoop), server)
         (usesTLS, method, process) = (connection.usesTLS, connection.login.method, connection.login.process)

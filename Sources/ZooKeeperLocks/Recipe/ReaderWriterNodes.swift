@@ -6,16 +6,18 @@ import DistributedLocks
 /// Both sets have the same sequence numbers, so that the claim keeps its place in the queue. Curator does the same when
 /// a writer becomes a reader (https://issues.apache.org/jira/browse/CURATOR-621).
 ///
-/// A forced release first writes into a holder's nodes. The transactions check the nodes' versions, and so fail after
-/// it.
+/// A set has one node, or two if the lock is shared with libraries that do not recognize each other's node names.
+///
+/// An operator's forced release writes into a holder's nodes before it deletes them. The transactions that give the
+/// claim a new mode check the nodes' versions, and so fail after that write.
 struct ReaderWriterNodes: Hashable, Sendable {
     /// The paths of the reader's nodes.
     let reader: [String]
     /// The paths of the writer's nodes, in the same order.
     let writer: [String]
 
-    /// Finds the other nodes of a claim; `nil` for nodes with other names, and for numbers that do not say the order of
-    /// claims.
+    /// Derives both sets of paths from the nodes that a claim has. Returns `nil` if their names do not follow the
+    /// recipe, or if ZooKeeper's sequence counter is at or near its overflow, where numbers do not give the order.
     ///
     /// - Parameters:
     ///   - nodes: The nodes that the claim has now, in either mode.
@@ -57,7 +59,7 @@ struct ReaderWriterNodes: Hashable, Sendable {
         )
     }
 
-    /// Adds the writer's nodes to those of the reader: claims that come later wait for them.
+    /// Begins an upgrade: adds the writer's nodes to the reader's, so that later claims wait as for a writer.
     func announceWriter(_ data: [UInt8], access: [AccessRule]) -> Operation {
         .multi(
             reader.map { .check(path: $0, version: 0) }

@@ -20,7 +20,7 @@ import Testing
         case obeyed, ignored, neverCalled
     }
 
-    /// Stands in for the handlers of a store, which use a connection once they hear of its handshake.
+    /// Stands in for the protocol handlers of a lock store, which use a connection once they hear of its handshake.
     private final class EventCounter: ChannelInboundHandler {
         typealias InboundIn = ByteBuffer
         var handshakes = 0
@@ -52,8 +52,8 @@ import Testing
         #expect(outcome.refusal?.description.contains("build with swift-nio-ssl 2.37") == true)
     }
 
-    /// With `.ignored` BoringSSL has no CAs, so it fails a certificate whose issuer has the name of a trusted CA. The
-    /// verifier calls that refusal `namesake`.
+    /// With `.ignored` BoringSSL has no CAs, so it fails even the good certificate. The verifier's own anchors include
+    /// a CA with the issuer's name, so it assumes another CA of the same name, and calls the refusal `namesake`.
     @Test(arguments: versions)
     func `No data passes if NIOSSL ignores a refusal by the verification callback`(version: TLSVersion) async throws {
         let outcome = try await Self.connect(version, callback: .ignored)

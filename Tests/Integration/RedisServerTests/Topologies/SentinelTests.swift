@@ -73,7 +73,7 @@ import Testing
                     await expectError("storeFailed", saying: "0 of 1 required replicas") {
                         try await clients[1].lock("other").tryAcquire()
                     }
-                    // The messages about the failover are lost.
+                    // Discards the stalled announcements of the failover, so that the clients have to ask.
                     for sentinel in group.sentinels {
                         try proxies.before(sentinel).cut()
                         try proxies.before(sentinel).flow()
@@ -86,6 +86,8 @@ import Testing
         }
     }
 
+    /// A client learns of the other sentinels from the one in its URL. To find the primary it needs replies from a
+    /// majority; once it is connected, it needs none.
     @Test func `One sentinel in the URL is enough, a minority is not, and a connection outlasts all of them`()
         async throws
     {
@@ -145,7 +147,7 @@ import Testing
             try await withCleanup({ try await sentinel.kill() }) {
                 let plain =
                     "rediss+sentinel://:second@localhost:\(try #require(sentinel.tlsPort))/main/3?\(others.query)"
-                // This wait has no limit. It must end because retrying cannot cure an untrusted certificate.
+                // This `acquire` has no timeout. It must end because retrying cannot cure an untrusted certificate.
                 _ = try await closing(LockService.quiet(try RedisStore(plain + "&connect-wait=2m"))) { client in
                     let text = await expectError("unreachable", saying: "certificate") {
                         try await client.lock("job").acquire()
@@ -169,7 +171,7 @@ import Testing
     {
         try await TestSentinels.with { group in
             try await TopologyProxies.with(group) { proxies in
-                // No limit for silence ends these connections within the time of the test.
+                // The timeout is so long that it cannot be what ends the silent connections.
                 try await closing(LockService.quiet(try proxies.store(group.url + "?timeout=10m"))) { client in
                     try await client.warmUp()
                     let silences = try group.sentinels.map { sentinel in

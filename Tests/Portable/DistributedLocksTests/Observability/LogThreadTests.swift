@@ -54,6 +54,7 @@ import Testing
         let log = logger { events.add($0) }.escaping(on: thread)
         for number in 0..<100 { log.debug("\(number)") }
         for number in 0..<3 { log.warning("warning \(number)") }
+        // `flush` gives up after a second, since the handler is still blocked.
         thread.flush()
         #expect(events.count == 0)
         unblock.signal()
@@ -61,8 +62,8 @@ import Testing
         log.debug("later")
         try await thread.drained?.value()
 
-        // Debug messages may fill only 6 of the 8 places, which leaves room for a warning. The report counts the other
-        // 94 debug messages and 2 warnings.
+        // Debug messages may fill only 6 of the 8 places. The report of drops takes the seventh, and a warning the
+        // last. The report counts all drops until it is written: 94 debug messages and 2 warnings.
         let report = "Log messages were dropped, since a log handler was too slow"
         #expect(events.all.map(\.message.description) == ["0", "1", "2", "3", "4", "5", report, "warning 0", "later"])
         #expect(events.all.compactMap { $0.metadata?["lock.count"] } == ["96"])
@@ -109,7 +110,7 @@ import Testing
         let lease = try await service.lock("a", options: LockOptions(holdAtMost: .seconds(1))).acquire()
         lease.onLoss { _ in
             isLost.open(())
-            // Delays the line, as a thread that is preempted does.
+            // Delays the log line about the loss, as if this thread were preempted.
             usleep(200_000)
         }
         try await isLost.value()

@@ -5,7 +5,8 @@ import Testing
 
 /// Runs under a lock can carry a sequence number, such as that of a deployment. A run is superseded, and must not
 /// start, once a higher number has started. The highest number is kept in a note: a small text in the store. With
-/// `.newestOnly` a run also steps aside for a higher number that only waits; `.rerun` and `.reset` allow a lower one.
+/// `.newestOnly` a run also steps aside (queues again) for a higher number that only waits. `.rerun` allows a lower
+/// number and keeps the stored one; `.reset` overwrites it.
 ///
 /// The two clients share an in-memory store on a manual clock. A client's `line` is its connection, which takes
 /// injected faults.
@@ -16,7 +17,7 @@ import Testing
 
     init() { clients = scene.clients(2) }
 
-    /// Starts a deployment that takes 100 s. Its result is the number that has superseded it.
+    /// Starts a deployment that takes 100 s. Its result is the number that has superseded it, or `nil` if it ran.
     private func deploy(
         _ number: UInt64,
         _ policy: SequencePolicy = .inOrder,
@@ -74,6 +75,7 @@ import Testing
     /// The hint is a note that names the highest waiting number, so that not every waiter has to read a long queue.
     @Test(arguments: [nil, .zero] as [Duration?])
     func `A hint about a waiter that has gone stops no request`(timeout: Duration?) async throws {
+        // A hint counts only while the stored number equals its `started`.
         let hint = WaiterHint(started: 0, number: 9, owner: OwnerID(high: 1, low: 2))
         try await SideNote("newest", of: LockName("nightly"), clients[1].service).update { _ in hint.bytes }
         let task = try await deploy(3, .newestOnly, timeout: timeout)
@@ -101,6 +103,8 @@ import Testing
         await #expect(throws: LockError.denied(store: "s", reason: "r")) { try await tasks[2].value }
     }
 
+    /// At 100 s, run 2 steps aside for 3, and the second run 1 takes the lock until 200 s. Run 3 times out at 120 s,
+    /// and run 2 at 150 s.
     @Test func `A run that steps aside for a higher sequence that never starts times out, and is not superseded`()
         async throws
     {
@@ -123,6 +127,7 @@ import Testing
         _ operation: FaultyStore.Operation,
         _ fault: Fault
     ) async throws {
+        // Each argument is the fault of one call, in order; `nil` lets a call through.
         try clients[0].line.inject(operation == .acquire ? nil : fault, fault, into: operation)
         let five = try await deploy(5)
         await pass(110)

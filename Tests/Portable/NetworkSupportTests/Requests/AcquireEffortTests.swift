@@ -6,9 +6,9 @@ import Testing
 /// the server still answers, and something other than the network has held the request up. Otherwise `timeout` returns
 /// `nil`. `requests` is the number of claims that the client is acquiring or releasing.
 @Suite struct AcquireEffortTests {
-    /// The wait lasts from second 10 to second 20, and `answer` is the second of the server's last reply. That must be
-    /// at or after the end of the wait. In a burst of requests, which queue in the client, any reply since the start
-    /// counts.
+    /// The wait lasts from second 10 to second 20, so at `now` = 19 it cannot have timed out. `answer` is the second of
+    /// the server's last reply, which must be at or after the end of the wait. In a burst of 256 or more requests,
+    /// which queue in the client, any reply since the start counts.
     @Test(
         arguments: [
             (21, 20, 1, true), (21, 19, 1, false), (21, 10, 5_000, true), (21, 9, 5_000, false),

@@ -18,7 +18,7 @@ package final class NetworkNamespace: Sendable {
 
     /// Makes one. Blocks for some milliseconds.
     ///
-    /// Only root can have one, with the programs `ip`, `unshare` and `nsenter`; `nil` elsewhere.
+    /// Returns `nil` without root, or without the programs `ip`, `unshare` and `nsenter`.
     package init?() {
         guard getuid() == 0, let nothing = try? Descriptors.appending(to: "/dev/null") else { return nil }
         defer { close(nothing) }
@@ -65,7 +65,7 @@ package final class NetworkNamespace: Sendable {
     /// Whether the cable is plugged in there.
     package var isPlugged: Bool { plugged.withLock { $0 } }
 
-    /// Pulls the cable out there, or plugs it in. Each machine still reaches its own address.
+    /// Takes the namespace's end of the cable down, or brings it up. Each machine still reaches its own address.
     package func setPlugged(_ isPlugged: Bool) async throws {
         try await blocking { [self] in try runThere("link set eth0 \(isPlugged ? "up" : "down")") }
         plugged.withLock { $0 = isPlugged }
