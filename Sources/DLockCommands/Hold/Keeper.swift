@@ -74,20 +74,22 @@ struct Keeper {
         // The watch orders TERM and KILL when a lease runs out, and keeps the guard informed of those deadlines.
         let watch = held.makeWatch()
         watch.inform(work)
-        var isLost = false
+        var hasReportedLoss = false
         // The leases are checked again: this process may have been stopped before the guard had its deadlines.
         // Dismissing the front lets the script continue, and fails if the front has died.
         if held.leases.state.isValid, front.dismiss() {
-            isLost = await protect(work, under: held, watch)
+            hasReportedLoss = await protect(work, under: held, watch)
         }
         let wasOrdered = watch.hasOrdered
 
         // Phase 3: release the locks.
         let ended = work.finish()
-        // So far `isLost` only covers a loss that `protect` has printed. `releaseAfterWork` reports any other.
-        if isLost {
+        let isLost: Bool
+        if hasReportedLoss {
             await held.release()
+            isLost = true
         } else {
+            // This release reports a loss that `protect` has not printed.
             isLost = await held.releaseAfterWork(wasOrdered: wasOrdered).loss != nil
         }
         ended.answerRelease(wasLost: isLost)
