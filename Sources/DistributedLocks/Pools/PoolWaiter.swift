@@ -251,7 +251,8 @@ extension PoolWaiter {
         await reportLeases()
         let passage = service.readWriteLock(pool.name, options: request.ticketOptions).read
         try await LeaseGroup(leases: [ticketClaim.lease].compactMap(\.self)).whileHeld { [request] in
-            let (owner, limit) = (request.newOwner(), request.remainingLimit)
+            let owner = request.newOwner()
+            let limit = request.remainingLimit
             _ = try await request.service.acquirePart(passage, as: owner, limit, request.onQueued).release()
         }
         hasWaitedForDrain = true

@@ -46,7 +46,8 @@ struct QueuePosition: Sendable {
     /// late stalls the queue itself. The others then sleep only half as long as that stall, so such stalls die out.
     func pollInterval(at now: LeaseClock.Instant) -> Duration? {
         guard ahead > 0 else { return Self.shortestPoll }
-        let (standstill, slow) = (lastMove.duration(to: now), Duration.milliseconds(500))
+        let standstill = lastMove.duration(to: now)
+        let slow = Duration.milliseconds(500)
         let interval = max(Self.shortestPoll, min(.milliseconds(25) * ahead, slow), standstill / 2)
         return ahead == 1 ? min(interval, slow) : interval < .seconds(5) ? interval : nil
     }

@@ -28,7 +28,9 @@ package final class NetworkNamespace: Sendable {
         // The pid selects a /30 subnet, so that concurrent namespaces get different addresses.
         let network = "10.\(200 + pid >> 14 & 31).\(pid >> 6 & 255)"
         let place = pid % 64 * 4
-        (self.keeper, cable, address) = (keeper, "dlock\(pid)", "\(network).\(place + 1)")
+        self.keeper = keeper
+        cable = "dlock\(pid)"
+        address = "\(network).\(place + 1)"
         ownAddress = "\(network).\(place + 2)"
         blockUntil { !keeper.isRunning || Self.isApart(keeper.pid) }
         guard keeper.isRunning else { return nil }
