@@ -31,7 +31,8 @@ import Testing
             #expect(try serve.events(of: nil).compactMap(\.error) == [])
             try await serve.close()
         }
-        try PromisedList.serveRequests.expect(in: Set(acquisitions + releases + [clock]))
+        let others = try await requestsOfJobsAndLeaders() + questions()
+        try PromisedList.serveRequests.expect(in: Set(acquisitions + releases + [clock] + others))
     }
 
     @Test func `Every event has its fields`() async throws {
@@ -39,9 +40,15 @@ import Testing
         try await ClientScene.with(.folder) { scene in
             let serve = try ServeProcess(scene.url)
             lines.formUnion(try await serve.describe("hello", of: nil, as: "the start"))
+            lines.formUnion(try await serve.operations().map { "the start, hello: .ops[] = \($0)" })
             lines.formUnion(try await holds(serve))
             lines.formUnion(try await refusals(serve))
             lines.formUnion(try await loss(serve, in: scene))
+            lines.formUnion(try await overlongHold(serve))
+            lines.formUnion(try await job(serve))
+            lines.formUnion(try await unrecordedJob(serve, in: scene))
+            lines.formUnion(try await term(serve))
+            lines.formUnion(try await status(serve, in: scene))
             try await serve.close()
         }
         try await TestedStore.redis.withServer(.own) { server in
@@ -50,6 +57,8 @@ import Testing
             lines.formUnion(try await pendingRelease(serve, on: server))
             try await serve.close()
         }
+        lines.formUnion(try await defaultStore())
+        lines.formUnion(try await warning())
         try PromisedList.serveEvents.expect(in: lines)
     }
 
@@ -76,7 +85,55 @@ import Testing
         ]
         let errorLines = errors.map { "error \(ServeFailure($1).kind): \($0)" }
         let reasonLines = reasons.map { "reason \($1.protocolWord): \($0)" }
-        try PromisedList.serveWords.expect(in: Set(errorLines + reasonLines))
+        let limit = ServeFailure.tooManyRequests(limit: 1)
+        let limitLines = ["error \(limit.kind): too many requests", "reason \(limit.reason ?? ""): too many requests"]
+        try PromisedList.serveWords.expect(in: Set(errorLines + reasonLines + limitLines))
+    }
+
+    // MARK: Requests
+
+    /// Checks that each is granted and released, and returns their lines.
+    private func requestsOfJobsAndLeaders() async throws -> [String] {
+        let limits = #""timeout_seconds":60.5,"ttl_seconds":900.5,"hold_at_most_seconds":900.5,"label":"report""#
+        let requests: [(operation: String, fields: String, release: String)] = [
+            ("once", #","each":"hour""#, ""),
+            ("once", #","each":"day","zone":"Europe/Berlin""#, #","outcome":"succeeded""#),
+            ("once", #","each":"week","guarantee":"at_most_once""#, #","outcome":"failed""#),
+            ("once", #","each":"month","guarantee":"at_least_once""#, #","outcome":"not_started""#),
+            ("once", #","per_seconds":86400.5,"from_seconds":0.5"#, #","outcome":null"#),
+            ("once", #","slot":"v1",\#(limits)"#, ""),
+            ("lead", "", ""),
+            ("lead", #","ttl_seconds":900.5,"label":"server-1""#, ""),
+        ]
+        let openings = requests.enumerated().map { id, request in
+            #"{"op":"\#(request.operation)","id":\#(id),"names":["job-\#(id)"],"clock":0\#(request.fields)}"#
+        }
+        let releases = requests.enumerated().map { id, request in #"{"op":"release","id":\#(id)\#(request.release)}"# }
+        try await TestedStore.folder.withURL { url in
+            let serve = try ServeProcess(url)
+            for line in openings { serve.process.send(line) }
+            for id in requests.indices { try await serve.event("held", of: id) }
+            for line in releases { serve.process.send(line) }
+            for id in requests.indices { #expect(try await serve.event("ended", of: id).error == nil) }
+            try await serve.close()
+        }
+        return openings + releases
+    }
+
+    /// Checks that each is answered, and returns their lines.
+    private func questions() async throws -> [String] {
+        let requests = [
+            #"{"op":"connect","id":0}"#,
+            #"{"op":"connect","id":1,"timeout_seconds":60.5}"#,
+            #"{"op":"status","id":2,"names":["a"]}"#,
+        ]
+        try await TestedStore.folder.withURL { url in
+            let serve = try ServeProcess(url)
+            for line in requests { serve.process.send(line) }
+            for id in requests.indices { #expect(try await serve.event("ended", of: id).error == nil) }
+            try await serve.close()
+        }
+        return requests
     }
 
     // MARK: Scenes
@@ -114,6 +171,69 @@ import Testing
         return try await lost.union(serve.describe("ended", of: id, as: "a forced release"))
     }
 
+    private func overlongHold(_ serve: ServeProcess) async throws -> Set<String> {
+        let id = try serve.request(["overlong"], ["hold_at_most_seconds": 0.5])
+        let lines = try await serve.describe("released", of: id, as: "an overlong hold")
+        _ = try await serve.end(id)
+        return lines
+    }
+
+    private func job(_ serve: ServeProcess) async throws -> Set<String> {
+        // This period has begun an hour ago, so both requests are in it.
+        let start = Int(Date().timeIntervalSince1970) - 3_600
+        let options: [String: any Sendable] = ["op": "once", "per_seconds": 86_400, "from_seconds": start]
+        let first = try serve.request(["report"], options)
+        var lines = try await serve.describe("held", of: first, as: "a job")
+        serve.reportSuccess(of: first)
+        lines.formUnion(try await serve.describe("ended", of: first, as: "a job"))
+        let second = try serve.request(["report"], options)
+        lines.formUnion(try await serve.describe("ended", of: second, as: "a job that has run"))
+        return lines
+    }
+
+    private func unrecordedJob(_ serve: ServeProcess, in scene: ClientScene) async throws -> Set<String> {
+        let id = try await serve.hold(["unrecorded"], ["op": "once", "slot": "v1", "guarantee": "at_least_once"])
+        _ = try await scene.service.forceRelease("unrecorded")
+        try await serve.event("lost", of: id)
+        serve.reportSuccess(of: id)
+        return try await serve.describe("ended", of: id, as: "a job without its lock")
+    }
+
+    private func term(_ serve: ServeProcess) async throws -> Set<String> {
+        let id = try serve.request(["scheduler"], ["op": "lead"])
+        let held = try await serve.describe("held", of: id, as: "a term")
+        try await serve.release(id)
+        return try await held.union(serve.describe("ended", of: id, as: "a term"))
+    }
+
+    /// Of the name that `job(_:)` has run, with a holder and a waiter.
+    private func status(_ serve: ServeProcess, in scene: ClientScene) async throws -> Set<String> {
+        let holder = try await serve.hold(["report"])
+        let waiter = try serve.request(["report"])
+        try await scene.waitForWaiters(1, of: "report")
+        serve.process.send(#"{"op":"status","id":1000,"names":["report"]}"#)
+        let lines = try await serve.describe("ended", of: 1_000, as: "a status")
+        try await serve.release(waiter, holder)
+        return lines
+    }
+
+    /// Sends no request, so that it does not use the store.
+    private func defaultStore() async throws -> Set<String> {
+        let serve = try ServeProcess("", script: #"unset DLOCK_STORE; exec "$DLOCK" serve"#)
+        let lines = try await serve.describe("hello", of: nil, as: "the default store")
+        try await serve.close()
+        return lines
+    }
+
+    private func warning() async throws -> Set<String> {
+        let url = "redis://127.0.0.1:\(try Descriptors.freePort())?connect-wait=1h"
+        let serve = try ServeProcess(url, environment: ["DLOCK_SERVE_WARNINGS": "1"])
+        try serve.request(["job"])
+        let lines = try await serve.describe("warning", of: nil, as: "an outage with DLOCK_SERVE_WARNINGS=1")
+        try await serve.close()
+        return lines
+    }
+
     private func renewal(_ serve: ServeProcess) async throws -> Set<String> {
         var id = 0
         // After a stall, so short a lease is rightly lost before its renewal.
@@ -137,6 +257,21 @@ import Testing
 }
 
 extension ServeProcess {
+    private struct Hello: Decodable {
+        let ops: [String]
+    }
+
+    /// The requests that its `hello` lists.
+    fileprivate func operations() async throws -> [String] {
+        try await event("hello", of: nil)
+        let line = try #require(process.lines.first)
+        return try JSONDecoder().decode(Hello.self, from: Data(line.utf8)).ops
+    }
+
+    fileprivate func reportSuccess(of id: Int) {
+        process.send(#"{"op":"release","id":\#(id),"outcome":"succeeded"}"#)
+    }
+
     /// Waits for an event. Returns the types of its fields, and the values that clients compare.
     fileprivate func describe(_ name: String, of id: Int?, as scene: String) async throws -> Set<String> {
         try await event(name, of: id)
@@ -145,7 +280,9 @@ extension ServeProcess {
             return event.event == name && event.id == id
         }
         let line = try #require(found)
-        let values = line.matches(of: /"(protocol|error|reason|pending)":"?(\w+)/).map { ".\($0.1) = \($0.2)" }
+        let values = line.matches(of: /"(protocol|error|reason|pending|default_store|state)":"?(\w+)/).map {
+            ".\($0.1) = \($0.2)"
+        }
         return Set(try JSONFields.lines(of: [line]).union(values).map { "\(scene), \(name): \($0)" })
     }
 }

@@ -71,6 +71,7 @@ import Testing
         if refused.errors.contains("no-kubeconfig") { lines.insert("KUBECONFIG is read") }
         var output = try await tool.run("run", "--also", "y", "x", "--", "env").output
         output += try await tool.run("run", "--one-of", "0", "x", "--", "env").output
+        output += try await tool.run("run", "--once-each", "month", "job", "--", "env").output
         try await TestedStore.redis.with {
             output += try await $0.shell(#"dlock run --lease "$(dlock acquire --ttl 10m x)" -- env"#).output
         }
@@ -92,6 +93,7 @@ import Testing
         let tool = CommandLineTool()
         lines.formUnion(try await tool.poolFields(in: "a pool"))
         lines.formUnion(try await tool.replacedFields(in: "a replaced run"))
+        lines.formUnion(try await tool.holdFields(in: "a hold"))
         let job = try await tool.shell("dlock run --slot 1 job -- true && dlock status --json job").output
         lines.formUnion(try CommandLineTool.fields("status", "a job", [job]))
         try PromisedList.json.expect(in: lines)

@@ -55,6 +55,15 @@ extension CommandLineTool {
         return try Self.fields("history", store, [try await run("history", "--json", "preview").output])
     }
 
+    /// Of a `dlock hold`.
+    func holdFields(in store: String) async throws -> Set<String> {
+        let script = """
+            handle=$(mktemp) && exec 9>>"$handle" && rm "$handle" || exit
+            dlock hold --fd 9 script && dlock status --json script && dlock release --fd 9
+            """
+        return try Self.fields("status", store, [try await shell(script).output])
+    }
+
     /// Of a waiter that goes next, behind a paused holder.
     func urgentFields(in store: String) async throws -> Set<String> {
         let holder = try await hold("hotfix", "--ttl", "10m")

@@ -21,7 +21,7 @@ enum PromisedList: String {
     case serveEvents = "events of dlock serve"
     case serveWords = "errors and reasons of dlock serve"
 
-    private static let released = ["712338d", "30a6b18", "4e0df35", "8d17889", "1b66d32", "bfcbb10"]
+    private static let released = ["712338d", "30a6b18", "4e0df35", "8d17889", "1b66d32", "bfcbb10", "4bc79b9"]
 
     /// Those that have this list.
     private var commits: [String] {
