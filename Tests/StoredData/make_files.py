@@ -64,6 +64,7 @@ client.remember()
 client.deploy()
 client.replace()
 client.share()
+client.hold()
 
 # Tokens of files that are gone.
 run("run", "removed", "--", "true")

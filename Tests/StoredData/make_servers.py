@@ -41,6 +41,7 @@ def hold_leases(client: Client, folder: Path) -> None:
     client.deploy("--ttl", TTL)
     client.replace()
     client.share("--ttl", TTL)
+    client.hold("--ttl", TTL)
     client.overtake("hotfix", "--ttl", TTL)
     client.claim("backup", "--ttl", TTL, "--label", "pg_dump")
     client.claim("backup", "--ttl", TTL, "--label", "first in line")
@@ -142,6 +143,7 @@ def make_zookeeper(dlock: str, folder: Path) -> None:
         client.deploy()
         client.replace()
         client.share()
+        client.hold()
         client.report(folder)
         for recipe, modes in RECIPES.items():
             client = Client(dlock, f"zookeeper://{hosts}/{recipe}?recipe={recipe}")

@@ -33,6 +33,7 @@ class Client:
         self.dlock = dlock
         self.store = store
         self.processes: list[subprocess.Popen[bytes]] = []
+        self.has_hold = False
 
     def run(self, command: str, *words: str, code: int = 0) -> str:
         line = [self.dlock, command, "--store", self.store, *words]
@@ -107,6 +108,14 @@ class Client:
         self.claim(name, *options, "--label", "ordinary")
         self.claim(name, *options, "--next", "--label", "urgent")
 
+    def hold(self, *lease: str) -> None:
+        """A script with a `dlock hold`, whose label has a mark."""
+        script = 'handle=$(mktemp) && exec 9>>"$handle" && rm "$handle" && "$@" && exec sleep 1800'
+        line = [self.dlock, "hold", "--fd", "9", "--store", self.store, *lease, "--label", "migration, step 2", "script"]
+        self.processes.append(subprocess.Popen(["sh", "-c", script, "sh", *line], stdin=subprocess.DEVNULL))
+        self.has_hold = True
+        wait_until("the hold", lambda: self.claims("script") == 1)
+
     def report(self, folder: Path) -> None:
         """Writes down what `dlock` shows, and when."""
         folder.mkdir(parents=True, exist_ok=True)
@@ -120,3 +129,6 @@ class Client:
             process.send_signal(signal.SIGTERM)
         for process in self.processes:
             process.wait()
+        if self.has_hold:
+            # Its keeper is not a child, and outlives the script for a moment.
+            wait_until("the end of the hold", lambda: self.claims("script") == 0)

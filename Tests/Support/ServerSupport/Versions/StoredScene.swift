@@ -1,13 +1,13 @@
-package import DistributedLocks
 import Foundation
 import Testing
 
+@testable package import DistributedLocks
 @testable import TestSupport
 
 /// What `Tests/StoredData/scene.py` has left in a store, and what the `dlock` that wrote it showed.
 package struct StoredScene: Sendable {
     /// The commits that have written the scene.
-    package static let commits = ["8d17889", "1b66d32", "bfcbb10"]
+    package static let commits = ["8d17889", "1b66d32", "bfcbb10", "4bc79b9"]
 
     /// The folder below `Tests/StoredData`, for example `8d17889/redis`.
     package let folder: String
@@ -32,7 +32,15 @@ package struct StoredScene: Sendable {
     }
 
     /// Histories mark such runs since 0.5.0.
-    private var hasReplacedRun: Bool { Self.commits.drop { $0 != "bfcbb10" }.contains { folder.hasPrefix($0) } }
+    private var hasReplacedRun: Bool { isWritten(since: "bfcbb10") }
+    /// Labels mark a `dlock hold` since 0.6.0.
+    private var hasHold: Bool { isWritten(since: "4bc79b9") }
+    /// The marks of jobs have the end of their period since 0.6.0.
+    private var hasPeriodEnds: Bool { isWritten(since: "4bc79b9") }
+
+    private func isWritten(since commit: String) -> Bool {
+        Self.commits.drop { $0 != commit }.contains { folder.hasPrefix($0) }
+    }
 
     /// What `dlock list` showed.
     private func listed() throws -> [ListedStatus] { try decode("list.json") }
@@ -48,6 +56,7 @@ package struct StoredScene: Sendable {
     /// `keepsTokens` is `false` if loading has changed the tokens, as in ZooKeeper.
     package func expectAlive(in service: LockService, keepsTokens: Bool = true) async throws {
         try await expectParticipants(in: service, keepsTokens: keepsTokens)
+        if hasHold { try await expectHold(in: service) }
         try await expectHistories(in: service)
         try await expectLowerSequenceIsSuperseded(in: service)
         try await expectExclusion(in: service)
@@ -72,6 +81,12 @@ package struct StoredScene: Sendable {
         #expect(pool.holders.map(\.resource) == ["0", "1"])
         #expect(pool.waiters.map(\.wantedCount) == [2, 1, 1])
         #expect(pool.waiters.map(\.wantedResources) == [["0", "1"], ["1"], ["1"]])
+    }
+
+    private func expectHold(in service: LockService) async throws {
+        let holder = try #require(try await service.status(of: "script").holders.first).holder
+        #expect(holder.holdMark != nil)
+        #expect(holder.label == "migration, step 2")
     }
 
     private func expectHistories(in service: LockService) async throws {
@@ -126,6 +141,7 @@ package struct StoredScene: Sendable {
         try await expectHistoryGoesOn(in: service)
         if hasReplacedRun { try await expectReplacedRunIsKept(in: service) }
         try await expectJobs(in: service)
+        if hasPeriodEnds { try await expectEndOfPeriod(in: service) }
     }
 
     /// Needs only the waiters to be dead, so the store's clock can be set back.
@@ -171,6 +187,14 @@ package struct StoredScene: Sendable {
         #expect(runs.withLock { $0 } == ["2026-12"])
         let last = try await service.lock("nightly").lastRun()
         #expect(last?.holder.label == "report" && last?.end?.code == 0)
+    }
+
+    private func expectEndOfPeriod(in service: LockService) async throws {
+        let stored = try await service.store.note(of: LockName("nightly"))
+        let note = try #require(OnceNote(stored.bytes))
+        let end = try #require(note.periodEnd)
+        let day: Int64 = 86_400_000_000
+        #expect(note.run.slot == .period(UnixTime(microseconds: end.microseconds - day)))
     }
 }
 
