@@ -6,7 +6,7 @@ struct ClientPromises: Sendable {
     static let folder = "\(PackageRoot.path)/Tests/ClientPromises"
 
     /// The releases that have such programs.
-    static let released = ["bfcbb10"]
+    static let released = ["bfcbb10", "4bc79b9"]
 
     /// The folder that has `JavaScript` and `Python`.
     var clients = "\(PackageRoot.path)/Clients"
