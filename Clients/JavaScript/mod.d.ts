@@ -101,7 +101,7 @@ export interface Run extends Lease {
 
 /** The lease of a job's body, with its period by the store's clock. Use that, not `new Date()`. */
 export interface PeriodRun extends Run {
-    /** A `Date` has no zone: format it with the job's `timeZone`. It can lie up to 30 s ahead. */
+    /** A `Date` has no zone: format it with the job's `timeZone`. */
     readonly periodStart: Date;
     /** The start of the next period. */
     readonly periodEnd: Date;
@@ -212,6 +212,9 @@ export class Locks implements AsyncDisposable {
     tryAcquire(names: Names, options?: Omit<LockOptions, "timeoutMs">): Promise<Lease | null>;
     /**
      * Runs `body` under the lock, unless the present period or the slot has had its run, on any machine.
+     *
+     * A call up to 30 s before a period waits for that period, whatever its `timeoutMs`. Only the last 13 slots are
+     * remembered, so a slot is no idempotency key.
      *
      * Throws as `withLock` does, but a busy lock is a result. Throws `RunNotRecordedError` if at-least-once work has
      * succeeded, but may be repeated.

@@ -79,6 +79,8 @@ export function serveCommand(url, { program = findDlock(), sendsWarnings }) {
     const cwd = isRelative ? process.cwd() : undefined;
     /** @type {Record<string, string>} */
     const env = {};
+    // A request allows more time after the event `waiting`.
+    env.DLOCK_SERVE_WAITING = "1";
     if (url !== undefined) env.DLOCK_STORE = url;
     // Not a flag, which an older dlock would refuse.
     if (sendsWarnings) env.DLOCK_SERVE_WARNINGS = "1";

@@ -21,6 +21,7 @@ import { warningsTo } from "./warnings.js";
 const TRY_OPTION_NAMES = ACQUIRE.options.filter((name) => name !== "timeoutMs");
 
 let hasWarnedOfURL = false;
+let hasWarnedOfLocalWork = false;
 
 /**
  * The entry point of the package: the locks of one store (a folder or a server). mod.d.ts documents the API.
@@ -39,6 +40,10 @@ export class Locks {
      * Whether the URL was an explicit `undefined`. That is usually a variable that is not set, so it gets a warning.
      */
     #isURLUndefined;
+    /** Whether dlock has said that no store is named. */
+    #isDefaultStore = false;
+    /** Whether a job, a leader or a pool was requested. Those are usually meant to be shared with other machines. */
+    #hasSharedWork = false;
     #isClosed = false;
     /** @type {Session | undefined} */
     #session;
@@ -185,6 +190,10 @@ export class Locks {
         } catch (error) {
             throw attributed(error, call);
         }
+        if (operation === ONCE || operation === LEAD || options.oneOf) {
+            this.#hasSharedWork = true;
+            this.#warnOfDefaultStore();
+        }
         // dlock may have died while the event loop was blocked.
         this.#session?.refresh();
         options.signal?.throwIfAborted();
@@ -197,7 +206,10 @@ export class Locks {
         if (this.#session?.isUsable) return this.#session;
         try {
             this.#session = new Session(this.#command, {
-                onHello: (hello) => this.#warnOfDefaultStore(hello),
+                onHello: (hello) => {
+                    this.#isDefaultStore = hello.default_store === true;
+                    this.#warnOfDefaultStore();
+                },
                 onWarning: this.#warn,
             });
         } catch (error) {
@@ -206,9 +218,23 @@ export class Locks {
         return this.#session;
     }
 
-    /** @param {import("./protocol.js").Hello} hello */
-    #warnOfDefaultStore(hello) {
-        if (!this.#isURLUndefined || !hello.default_store || hasWarnedOfURL) return;
+    #warnOfDefaultStore() {
+        if (!this.#isDefaultStore) return;
+        if (this.#isURLUndefined) this.#warnOfUndefinedURL();
+        else if (this.#hasSharedWork) this.#warnOfLocalWork();
+    }
+
+    #warnOfLocalWork() {
+        if (hasWarnedOfLocalWork) return;
+        hasWarnedOfLocalWork = true;
+        this.#warn(
+            "no store is named, so only processes of this user on this machine take part in a job, an election or a " +
+                "pool. Name a server, or a folder if one machine is enough, in DLOCK_STORE or in new Locks().",
+        );
+    }
+
+    #warnOfUndefinedURL() {
+        if (hasWarnedOfURL) return;
         hasWarnedOfURL = true;
         this.#warn(
             "the URL given to new Locks is undefined, so the locks are in local files, and " +

@@ -9,6 +9,7 @@ import { errorOf, InvalidRequestError } from "./errors.js";
  * @typedef {{tokens: string[], guard_tokens: string[], resources?: string[]}} Grant
  * @typedef {{event: "held", period_start?: string, period_end?: string} & Grant & Deadline} Held
  * @typedef {Held
+ *   | {event: "waiting", seconds: number}
  *   | ({event: "renewed"} & Deadline)
  *   | {event: "lost", reason: string, message: string}
  *   | Ended} RequestEvent
@@ -111,7 +112,7 @@ export function checkOptions(options, known) {
     }
 }
 
-/** @typedef {{timeoutMs?: number, signal?: AbortSignal | null}} Options */
+/** @typedef {{timeoutMs?: number, signal?: AbortSignal | null, oneOf?: unknown}} Options */
 
 /**
  * The caller's part of a request, as JSON without the braces.

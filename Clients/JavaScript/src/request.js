@@ -57,6 +57,7 @@ export class Request {
     #deadlineReason = "expired";
     /** Each state has at most one timer. */
     #cancelTimer;
+    #answerLimitMs = START_MS;
     #isSent = false;
     #wasAnswered = true;
     /** @type {(answer: Held | Ended) => void} */
@@ -101,7 +102,12 @@ export class Request {
         this.#isSent = true;
         // A request that cannot be granted waits only for the store's answer, as a try does.
         const timeoutMs = givenTimeoutMs ?? this.#operation.defaultTimeoutMs ?? (this.#operation.isHold ? Infinity : 0);
-        const limitMs = timeoutMs === 0 ? START_MS : timeoutMs + ANSWER_MS;
+        this.#answerLimitMs = timeoutMs === 0 ? START_MS : timeoutMs + ANSWER_MS;
+        this.#expectAnswer(this.#answerLimitMs);
+    }
+
+    /** @param {number} limitMs */
+    #expectAnswer(limitMs) {
         this.#cancelTimer();
         this.#cancelTimer = this.#link.startTimeout(limitMs, () => {
             this.fail(noAnswer());
@@ -118,6 +124,9 @@ export class Request {
     /** @param {RequestEvent} event */
     receive(event) {
         switch (event.event) {
+            case "waiting":
+                if (this.state === "waiting") this.#expectAnswer(this.#answerLimitMs + event.seconds * 1000);
+                return;
             case "held":
                 if (this.state !== "waiting") return;
                 this.state = "held";

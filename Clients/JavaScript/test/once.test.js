@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { getEventListeners } from "node:events";
 import process from "node:process";
 import { RunNotRecordedError, simulateLoss } from "../mod.js";
+import { Request } from "../src/request.js";
 import { blockUntil, HELD, storeTest, until } from "./support.js";
 
 const DAY_MS = 86_400_000;
@@ -31,6 +32,47 @@ storeTest("a period has one run, whose body is told the period", async (store) =
     const { slot, state, exitCode, pid, label, began, ended } = lastRun;
     assert.deepEqual([slot, state, exitCode, pid, label], [start.toISOString(), "ended", 0, process.pid, "reporter"]);
     assert.ok(start < began && began <= ended);
+});
+
+storeTest("a call shortly before its period waits for it, whatever its timeout", async (store) => {
+    const locks = store.client();
+    await locks.connect();
+    // On a slow machine the period has begun before the calls, with the same result.
+    const start = new Date(Date.now() + 1000);
+    const options = { perMs: 7 * DAY_MS, start };
+    const body = ({ periodStart }) => ({ periodStart, isEarly: new Date() < start });
+    const jobs = [locks.once("a", options, body), locks.once("b", { ...options, timeoutMs: 1 }, body)];
+    for (const result of await Promise.all(jobs)) {
+        assert.deepEqual(result, { ran: true, value: { periodStart: start, isEarly: false } });
+    }
+});
+
+storeTest("an aborted wait for a period leaves no mark and no lock", async (store) => {
+    const locks = store.client();
+    await locks.connect();
+    const start = new Date(Date.now() + 29_000);
+    const controller = new AbortController();
+    const events = [];
+    const { receive } = Request.prototype;
+    Request.prototype.receive = function (event) {
+        events.push(event.event);
+        receive.call(this, event);
+    };
+    try {
+        const waiting = locks.once("job", { perMs: 7 * DAY_MS, start, signal: controller.signal }, never);
+        await until(() => events.length > 0);
+        // dlock sends it only to a client that sets DLOCK_SERVE_WAITING.
+        assert.equal(events[0], "waiting");
+        assert.equal(store.dlockSync("run", "--no-wait", "job", "--", "true"), 0);
+        controller.abort(new RangeError());
+        await assert.rejects(waiting, RangeError);
+        await until(() => events.includes("ended"));
+    } finally {
+        Request.prototype.receive = receive;
+    }
+    assert.ok(new Date() < start);
+    const { held, lastRun } = await locks.status("job");
+    assert.deepEqual([held, lastRun], [false, undefined]);
 });
 
 storeTest("a month in Berlin begins at midnight there, which is the month before in UTC", async (store) => {

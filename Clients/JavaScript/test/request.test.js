@@ -69,6 +69,22 @@ test("without a timeout, only a campaign waits for dlock without a limit", () =>
     }
 });
 
+test("each wait for a period extends the time for the answer, but not that for a release", () => {
+    for (const [timeoutMs, limitMs] of [[0, 60_000], [1000, 16_000]]) {
+        const link = new SilentLink();
+        const request = new Request(link, CALL, ONCE);
+        request.wasSent(timeoutMs);
+        for (const seconds of [25, 0.5]) {
+            request.receive({ event: "waiting", seconds });
+            assert.equal(link.timer.limitMs, limitMs + seconds * 1000);
+        }
+        request.answer.catch(() => {});
+        request.withdraw(new RangeError());
+        request.receive({ event: "waiting", seconds: 25 });
+        assert.equal(link.timer.limitMs, 15_000);
+    }
+});
+
 test("the release of a job gives dlock the rest of the lease to record the run", async () => {
     const link = new SilentLink();
     const request = new Request(link, CALL, ONCE);

@@ -98,8 +98,11 @@ class Fixture {
         return path;
     }
 
-    /** Runs a program that has `Locks` and `locks`. Deno gets only the documented permission. */
-    program(source, dlock = DLOCK, { flags = [], env = {} } = {}) {
+    /**
+     * Runs a program that has `Locks` and `locks`. Deno gets only the documented permission.
+     * With `underLock`, the program is the command of a `dlock run` that holds the lock of that name.
+     */
+    program(source, dlock = DLOCK, { flags = [], env = {}, underLock } = {}) {
         const lines = [
             `import { Locks } from "${MODULE}";`,
             `const locks = new Locks("${this.url}", { dlock: "${dlock}" });`,
@@ -107,7 +110,9 @@ class Fixture {
         ];
         const path = this.file("program.mjs", lines.join("\n"));
         const command = IS_DENO ? ["run", "--no-config", `--allow-run=${dlock}`] : [];
-        return run(process.execPath, [...command, ...flags, path], env);
+        const args = [...command, ...flags, path];
+        if (underLock === undefined) return run(process.execPath, args, env);
+        return run(DLOCK, ["run", "--store", this.url, underLock, "--", process.execPath, ...args], env);
     }
 
     /** Runs dlock on this store, and blocks the event loop meanwhile. Returns the exit code. */

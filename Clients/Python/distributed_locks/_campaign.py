@@ -168,7 +168,7 @@ class _Candidate:
         return child, request
 
     def _term(self, child: Child, request: TermRequest) -> Lease:
-        self._campaign._locks._warn_of_store(child)
+        self._campaign._locks._warn_of_store(child, request)
         enter_block(child, request)
         return Lease(child, request)
 

@@ -22,7 +22,7 @@ from ._scope import LockScope, OnceScope
 from ._status import LockStatus, status_from
 from ._tasks import require_asyncio
 from ._uwsgi import MasterChild
-from ._warnings import waits_for_own_block, warn_of_default_store, warn_of_own_block
+from ._warnings import waits_for_own_block, warn_of_default_store, warn_of_local_work, warn_of_own_block
 
 if TYPE_CHECKING:
     from typing_extensions import Self, Unpack
@@ -105,10 +105,11 @@ class Locks:
         Args:
             each: A calendar period, in UTC or in `zone`. Weeks begin on Monday.
             per: A period of this many seconds, counted from 1970 or from `start`.
-            slot: A name, such as a version.
+            slot: A name, such as a version. Only the last 13 are remembered, so it is no idempotency key.
             guarantee: "at_most_once" (the default) marks the period before the block. "at_least_once" marks it after
                 a block without an exception, so the next call retries a failed run.
-            timeout: Seconds to wait for the lock; 0 by default.
+            timeout: Seconds to wait for the lock; 0 by default. A call up to 30 s before a period also waits for that
+                period, whatever its timeout.
             ttl, hold_at_most, label: As for `lock`.
         """
         if options.get("timeout") is None:
@@ -179,7 +180,7 @@ class Locks:
         child = self._child_for(request, blocks_thread=True)
         try:
             child.acquire(request)
-            self._warn_of_store(child)
+            self._warn_of_store(child, request)
             return result(child, request)
         except BaseException as error:
             child.give_up(request, error)
@@ -190,7 +191,7 @@ class Locks:
         child = self._child_for(request, blocks_thread=False)
         try:
             await child.acquire_async(request)
-            self._warn_of_store(child)
+            self._warn_of_store(child, request)
             return result(child, request)
         except BaseException as error:
             child.give_up(request, error)
@@ -207,9 +208,13 @@ class Locks:
             warn_of_own_block(request)
         return child
 
-    def _warn_of_store(self, child: Child) -> None:
-        if self._url_is_none and child.uses_default_store:
+    def _warn_of_store(self, child: Child, request: Request) -> None:
+        if not child.uses_default_store:
+            return
+        if self._url_is_none:
             warn_of_default_store()
+        elif request.is_for_all_machines:
+            warn_of_local_work(request)
 
     def _mark_closed(self) -> Child | None:
         with current_process().opening:

@@ -17,6 +17,7 @@ class JobRequest(Request):
     op = "once"
     option_names = ("each", "zone", "per", "start", "slot", "guarantee", "timeout", "ttl", "hold_at_most", "label")
     has_outcome = True
+    is_for_all_machines = True
     outcome: Outcome | None = "not_started"
     """None while the body runs: dlock counts a release without an outcome as an interruption."""
 
@@ -37,6 +38,7 @@ class TermRequest(Request):
 
     op = "lead"
     option_names = ("ttl", "label")
+    is_for_all_machines = True
 
     def stop(self) -> None:
         """Fails a wait. A leader keeps its lock, since its work still runs. A signal handler needs no mutex."""

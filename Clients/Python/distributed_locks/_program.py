@@ -44,6 +44,7 @@ class Program:
         environment = dict(os.environ)
         if self._url is not None:
             environment["DLOCK_STORE"] = self._url
+        environment["DLOCK_SERVE_WAITING"] = "1"  # A request allows more time after the event `waiting`.
         # A uWSGI master has no thread that could read and log warnings, so there dlock writes them to standard error.
         environment.pop("DLOCK_SERVE_WARNINGS", None)
         if not in_uwsgi_master():

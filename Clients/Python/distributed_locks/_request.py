@@ -91,6 +91,11 @@ class Request:
         return set(map(name_bytes, self.names))
 
     @property
+    def is_for_all_machines(self) -> bool:
+        """Whether it is usually meant to be shared with other machines or users, as a pool is."""
+        return bool(self.options.get("one_of"))
+
+    @property
     def held(self) -> bool:
         return self._phase is _HELD and not self.abandoned
 
@@ -165,6 +170,8 @@ class Request:
             self.fail(error_from("lost", event))
         elif kind == "ended":
             self._handle_end(event)
+        elif kind == "waiting" and self._phase is _WAITING:
+            self._seconds_to_answer = self._answer_timeout() + float(event["seconds"])
 
     def begin_release(self) -> bool:
         """Returns whether the answer matters. After a loss it does not."""

@@ -27,6 +27,7 @@ class _Block:
 # A new task inherits these, but does not run inside them.
 _blocks: ContextVar[tuple[_Block, ...]] = ContextVar("distributed_locks.blocks", default=())
 _has_warned_of_store = False
+_has_warned_of_local_work = False
 
 
 def enter_block(child: Child, request: Request) -> None:
@@ -59,6 +60,17 @@ def warn_of_default_store() -> None:
         _warn(
             "The URL passed to Locks() is None, so the locks are local files, which exclude no other machine or user. "
             "Pass a URL, or write Locks() if you mean that."
+        )
+
+
+def warn_of_local_work(request: Request) -> None:
+    """For a job, a leader or a pool on the default store, which each machine would have for itself."""
+    global _has_warned_of_local_work
+    if not _has_warned_of_local_work:
+        _has_warned_of_local_work = True
+        _warn(
+            f"No store is named, so only processes of this user on this machine take part in {request.title}. "
+            "Name a server, or a folder if one machine is enough, in DLOCK_STORE or in Locks()."
         )
 
 

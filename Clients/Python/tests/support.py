@@ -167,10 +167,15 @@ class LocksTest(unittest.TestCase):
     def assert_becomes_free(self, name):
         self.rival.acquire(name, timeout=WAIT).release()
 
-    def run_program(self, text, before_import=""):
-        """Runs `text` in a new interpreter that has `locks` and `is_free`, and returns the words that it prints."""
+    def run_program(self, text, before_import="", under_lock=None):
+        """Runs `text` in a new interpreter that has `locks` and `is_free`, and returns the words that it prints.
+
+        With `under_lock`, the interpreter is the command of a `dlock run` that holds the lock of that name.
+        """
         start = textwrap.dedent(before_import) + PRELUDE.format(store=self.store, dlock=DLOCK, wait=WAIT)
         command = [self.python, "-B", "-W", "ignore::DeprecationWarning", "-c", start + textwrap.dedent(text)]
+        if under_lock is not None:
+            command = [DLOCK, "run", "--store", self.store, under_lock, "--", *command]
         result = subprocess.run(command, cwd=Path(__file__).parents[1], capture_output=True, text=True, timeout=WAIT, check=False)
         self.assertEqual(result.returncode, 0, result.stderr)
         self.assertNotIn("Traceback", result.stderr)

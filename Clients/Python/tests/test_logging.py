@@ -75,3 +75,37 @@ class LoggingTests(LocksTest):
                 os.wait()
         """)
         self.assertEqual(words, ["late"])
+
+
+class UsageWarningTests(LocksTest):
+    """dlock warns of a use that is most likely a mistake. The warning must reach a program that exits at once, too."""
+
+    def output_of(self, text, **options):
+        setup = "import logging, sys; logging.basicConfig(stream=sys.stdout)"
+        return " ".join(self.run_program(text, before_import=setup, **options))
+
+    def test_a_slot_that_displaces_a_recent_one(self):
+        output = self.output_of("""
+            for slot in range(14):
+                with locks.once("a", slot=str(slot)):
+                    pass
+        """)
+        self.assertEqual(output.count("Slots are no idempotency keys"), 1, output)
+
+    def test_a_job_that_is_skipped_for_an_enclosing_dlock(self):
+        program = """
+            with locks.once("a", slot="1") as run:
+                assert run is None
+        """
+        self.assertIn('the job "a" is skipped, since an enclosing dlock', self.output_of(program, under_lock="a"))
+
+    def test_a_wait_for_an_enclosing_dlock(self):
+        program = """
+            def print_and_exit(record):
+                print(record.getMessage(), flush=True)
+                os._exit(0)
+
+            logging.getLogger("distributed_locks").addFilter(print_and_exit)
+            locks.acquire("a")
+        """
+        self.assertIn('an enclosing dlock holds "a"', self.output_of(program, under_lock="a"))

@@ -146,22 +146,54 @@ class NestingTests(LocksTest):
         self.assertEqual(files_of(caught), [__file__])
 
 
-class DefaultStoreTests(LocksTest):
-    """`Locks(None)` is usually a setting that is missing, and the default store, local files, excludes no other hosts."""
+def take_lock(locks):
+    locks.acquire("a").release()
 
-    def warnings_of(self, arguments, *, is_default=True):
-        """The child's `hello` reports a default store if `is_default`, but the child always uses the test's folder."""
+
+def run_job(locks):
+    with locks.once("a", slot="1"):
+        pass
+
+
+def lead(locks):
+    for _ in locks.lead("a"):
+        break
+
+
+def take_from_pool(locks):
+    locks.acquire("pool", one_of=["x", "y"]).release()
+
+
+class DefaultStoreTests(LocksTest):
+    """The default store, local files, excludes no other hosts. `Locks(None)` is usually a setting that is missing."""
+
+    def warnings_of(self, arguments, *uses, is_default=True):
+        """Each use gets a client. Its child's `hello` reports a default store if `is_default`, but it uses the test's folder."""
         field = ',"default_store":true' if is_default else ""
-        hello = f"""echo '{{"event":"hello","protocol":1{field}}}'"""
+        hello = f"""echo '{{"event":"hello","protocol":1,"ops":["once","lead"]{field}}}'"""
         dlock = self.script("fake-hello", f'{hello}; DLOCK_STORE={self.store} exec {DLOCK} "$@"')
         self.patch("_warnings._has_warned_of_store", False)
+        self.patch("_warnings._has_warned_of_local_work", False)
         with recorded_warnings() as caught:
-            for _ in range(2):
-                with Locks(*arguments, dlock=dlock) as locks, locks.lock("a"):
-                    pass
-        return files_of(caught)
+            for use in uses:
+                with Locks(*arguments, dlock=dlock) as locks:
+                    use(locks)
+        return caught
 
-    def test_only_an_explicit_none_that_falls_back_to_local_files_warns_once(self):
-        self.assertEqual(self.warnings_of([None]), [__file__])
-        self.assertEqual(self.warnings_of([]), [])
-        self.assertEqual(self.warnings_of([None], is_default=False), [])
+    def test_of_plain_locks_only_an_explicit_none_that_falls_back_to_local_files_warns_once(self):
+        self.assertEqual(files_of(self.warnings_of([None], take_lock, take_lock)), [__file__])
+        self.assertEqual(self.warnings_of([], take_lock), [])
+        self.assertEqual(self.warnings_of([None], take_lock, is_default=False), [])
+
+    def test_a_job_a_leader_and_a_pool_warn_once(self):
+        for use in (run_job, lead, take_from_pool):
+            with self.subTest(use.__name__):
+                caught = self.warnings_of([], use, use)
+                self.assertEqual(files_of(caught), [__file__])
+                self.assertIn("No store is named", caught[0])
+
+    def test_they_add_no_warning_on_a_named_store_or_after_an_explicit_none(self):
+        uses = (run_job, lead, take_from_pool)
+        self.assertEqual(self.warnings_of([], *uses, is_default=False), [])
+        [warning] = self.warnings_of([None], *uses)
+        self.assertIn("is None", warning)

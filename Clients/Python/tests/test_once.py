@@ -12,8 +12,10 @@ import asyncio
 import itertools
 from contextlib import suppress
 from datetime import datetime, timedelta, timezone
+from unittest import mock
 
 from distributed_locks import InvalidRequestError, LockLostError
+from distributed_locks._request import Request
 from distributed_locks.testing import simulate_loss
 
 from .support import WAIT, LocksTest, wait_until
@@ -45,6 +47,42 @@ class OnceTests(LocksTest):
         with self.locks.once("a", per=YEAR, start=start) as run:
             self.assertIsNone(run)
         self.assertEqual(self.last_run(), ("ended", 0))
+
+    def test_a_call_shortly_before_its_period_waits_for_it_whatever_its_timeout(self):
+        def run_job(name, timeout):
+            with self.locks.once(name, per=YEAR, start=start, timeout=timeout) as run:
+                return run.period_start, datetime.now(timezone.utc)
+
+        self.locks.connect()
+        # On a slow machine the period has begun before the calls, with the same result.
+        start = datetime.now(timezone.utc).replace(microsecond=0) + timedelta(seconds=2)
+        for period_start, began in self.threads.map(run_job, ["a", "b"], [None, 0.001]):
+            self.assertEqual(period_start, start)
+            self.assertGreaterEqual(began, start)
+
+    @in_loop
+    async def test_a_cancelled_wait_for_a_period_leaves_no_mark_and_no_lock(self):
+        async def job():
+            async with self.locks.once("a", per=YEAR, start=start):
+                self.fail("The body has started.")
+
+        await self.locks.connect_async()
+        start = datetime.now(timezone.utc) + timedelta(seconds=29)
+        with mock.patch.object(Request, "apply", autospec=True, side_effect=Request.apply) as apply:
+            task = asyncio.create_task(job())
+            while not apply.called:
+                await asyncio.sleep(0.01)
+        _, event = apply.call_args.args
+        self.assertEqual(event["event"], "waiting")  # dlock sends it only to a client that sets DLOCK_SERVE_WAITING.
+        self.assertFalse(self.rival.status("a").held)
+
+        task.cancel()
+        with self.assertRaises(asyncio.CancelledError):
+            await task
+        wait_until(lambda: not self.locks._child._connection.requests)
+        self.assertLess(datetime.now(timezone.utc), start)
+        status = self.rival.status("a")
+        self.assertEqual((status.held, status.last_run), (False, None))
 
     def test_a_calendar_period_shows_the_local_date(self):
         with self.locks.once("a", each="month", zone="Asia/Kolkata") as run:

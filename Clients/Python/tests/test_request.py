@@ -5,6 +5,7 @@ from distributed_locks._request import Request
 HELD = {"event": "held", "tokens": ["1"], "deadline": 10, "reason": "held_too_long"}
 LOST = {"event": "lost", "reason": "revoked"}
 ENDED = {"event": "ended"}
+WAITING = {"event": "waiting", "seconds": 25}
 
 
 def request_after(*events, **options):
@@ -45,6 +46,16 @@ class RequestTests(unittest.TestCase):
         request.pass_time(1000)
         self.assertEqual(request.error.kind, "dlock")
         self.assertTrue(request.over)
+
+    def test_each_wait_for_a_period_extends_the_time_for_the_answer(self):
+        for timeout, limit in [(0, 60), (1, 16)]:
+            request = request_after(timeout=timeout)
+            for _ in range(2):
+                request.apply(WAITING)
+                request.pass_time(WAITING["seconds"] + limit - 1)
+                self.assertTrue(request.waiting)
+            request.pass_time(1)
+            self.assertEqual(request.error.kind, "dlock")
 
     def test_the_limit_says_when_the_work_has_to_end(self):
         for limit, text in [(3, "hold_at_most=3, .* within 2 s"), (60, "hold_at_most=60, .* within 55 s")]:
