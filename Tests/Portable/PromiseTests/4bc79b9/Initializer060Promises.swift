@@ -1,9 +1,10 @@
 import DistributedLocks
+import Testing
 
 /// Only compiled: each initializer of `PeriodicJobService` at 4bc79b9 (0.6.0), as a function. Do not change it.
 ///
 /// Such a reference names all parameters. So it breaks if one is added, even with a default.
-enum Initializer060Promises {
+@Suite struct Initializer060Promises {
     typealias Body = @isolated(any) @Sendable (Lease) async throws -> Void
     typealias PeriodBody = @isolated(any) @Sendable (Lease, JobPeriod) async throws -> Void
 
