@@ -217,7 +217,7 @@ let coreTests: [Target] = [
     portable(
         "DistributedLocksTests",
         [
-            "DistributedLocks", "DistributedLocksTesting", "Examples",
+            "DistributedLocks", "DistributedLocksTesting", "Examples", "TestSupport",
             .product("InMemoryLogging", of: "swift-log"),
             .product("InMemoryTracing", of: "swift-distributed-tracing"),
             .product("MetricsTestKit", of: "swift-metrics"),

@@ -20,31 +20,38 @@ extension HeldLocks {
 
     /// Releases the locks, and reports a loss. `wasOrdered` says whether the work was ordered to end
     /// (``LossWatch/hasOrdered``).
-    func releaseAfterWork(wasOrdered: Bool) async -> End {
-        let states = leases.leases.map(\.state)
+    ///
+    /// `statesBeforeMark` are the states of the leases at the end of a job. Its end has been recorded since, which can
+    /// outlast a lease if the store does not answer. That has not harmed the finished work.
+    func releaseAfterWork(wasOrdered: Bool, statesBeforeMark: [LeaseState]? = nil) async -> End {
+        let states = statesBeforeMark ?? leases.leases.map(\.state)
         // Report a known loss before the release: during an outage the release takes long, and nothing else would say
         // why the work has ended. If standard error is blocked, release first, so that the message cannot delay it.
-        let known = findLoss(states, nil, wasOrdered: wasOrdered)
+        let known = findLoss(states, wasOrdered: wasOrdered)
         let reported = known != nil && !Console.errorIsBlocked ? known : nil
         if let reported { Console.error(message(afterWork: reported)) }
         let releases = await release()
-        let loss = findLoss(states, releases, wasOrdered: wasOrdered)
+        let laterLosses = releases.map { release -> LossReason? in
+            guard case .alreadyLost(let reason) = release else { return nil }
+            return statesBeforeMark == nil || reason.isReportedByStore ? reason : nil
+        }
+        let loss = findLoss(states, laterLosses, wasOrdered: wasOrdered)
         if let loss, loss.reason != reported?.reason { Console.error(message(afterWork: loss)) }
         return End(loss: loss?.reason, isDeferred: releases.contains(.deferred))
     }
 
     /// Reports why the work is ordered to end, before it has ended.
     func reportOrderToEnd() {
-        guard let loss = findLoss(leases.leases.map(\.state), nil, wasOrdered: true) else { return }
+        guard let loss = findLoss(leases.leases.map(\.state), wasOrdered: true) else { return }
         Console.error(message(of: loss, atLimit: "ending the script's work: it has held"))
     }
 
     /// The first loss among the leases, or the reason why the work was ordered to end. `states` are the states of the
-    /// leases at the end of the work, and `releases` the results of their release, if it has happened.
-    private func findLoss(_ states: [LeaseState], _ releases: [Lease.ReleaseResult]?, wasOrdered: Bool) -> Loss? {
+    /// leases at the end of the work, and `laterLosses` what their release has shown, if it has happened.
+    private func findLoss(_ states: [LeaseState], _ laterLosses: [LossReason?]? = nil, wasOrdered: Bool) -> Loss? {
         for (index, lease) in leases.leases.enumerated() {
             if case .lost(let reason) = states[index] { return Loss(reason: reason, lease: lease) }
-            if case .alreadyLost(let reason)? = releases?[index] { return Loss(reason: reason, lease: lease) }
+            if let reason = laterLosses?[index] { return Loss(reason: reason, lease: lease) }
         }
         guard wasOrdered else { return nil }
         // No lease is lost yet, so the work was ended ahead of an expiry, or at `--hold-at-most`.

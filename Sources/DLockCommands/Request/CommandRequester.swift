@@ -37,7 +37,7 @@ struct CommandRequester: Sendable {
         choice = try request.choice
         if !detaches { try choice.checkIsShared() }
         let outerHolds = surroundings.locks(in: choice.store.url)
-        let nesting = NestingWarnings(outerHolds: outerHolds, isForPool: request.pool.isGiven, quiet: request.quiet)
+        let nesting = NestingWarnings(request, outerHolds: outerHolds)
         self.nesting = nesting
         var processID: Int32?
         opened = try request.openStore(choice, quiet: request.quiet) { configuration in
@@ -45,6 +45,7 @@ struct CommandRequester: Sendable {
             describe(&configuration.holder)
             processID = configuration.holder.processID
             nesting.configure(&configuration)
+            if !request.quiet { configuration.onWarning = { Console.error("warning: \($0)") } }
             if detaches { return }
             if let ttl = request.ttl { configuration.ttl = ttl }
             configuration.releaseTimeout = Self.silentWait

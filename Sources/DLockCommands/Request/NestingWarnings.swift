@@ -10,11 +10,20 @@ struct NestingWarnings: Sendable {
     let outerHolds: [OuterHold]
     /// Whether the request is for resources of a pool (`--one-of`), whose users share the lock of the pool's name.
     let isForPool: Bool
+    /// Whether `--quiet` hides the warnings of a wait. It does only if a timeout ends that wait.
     let quiet: Bool
+
+    init(_ request: Request, outerHolds: [OuterHold]) {
+        self.outerHolds = outerHolds
+        isForPool = request.pool.isGiven
+        quiet = request.quiet && request.timeout != nil
+    }
 
     /// Makes a service check for deadlocks with the enclosing locks, and report them.
     func configure(_ configuration: inout LockConfiguration) {
         configuration.outerHolds = outerHolds
+        // This type replaces the library's warnings, which know nothing of `--quiet`, pools or timeouts.
+        configuration.enclosingHolds = []
         if quiet { return }
         configuration.onDeadlock = { name, deadlock in Console.error(text(of: deadlock, waitingFor: name)) }
     }
@@ -28,15 +37,17 @@ struct NestingWarnings: Sendable {
         }
     }
 
+    /// Warns of a job that is skipped because its own parent runs it. Also with `--quiet`: the job would never run.
+    func warnOfSkip(_ request: Request, in service: LockService) async {
+        guard await parentBlocks(request, on: request.name, in: service) else { return }
+        Console.error(UsageWarning.skippedForEnclosingHold(request.name).description)
+    }
+
     /// Whether the enclosing `dlock` processes alone keep the request from getting this lock.
     func parentBlocks(_ request: Request, on name: LockName, in service: LockService) async -> Bool {
         guard outerHolds.contains(where: { $0.name == name }) else { return false }
         guard let status = await service.statusForMessage(of: name) else { return false }
-        let modes = status.holders(among: outerHolds).map(\.mode)
-        if modes.contains(.exclusive) { return true }
-        if let limit = request.permits { return modes.count(where: { $0 == .permit(of: limit) }) >= limit }
-        let canShare = request.shared || isForPool
-        return !canShare && !modes.isEmpty
+        return status.blocks(isForPool ? .shared : request.lockMode, through: outerHolds)
     }
 
     private func text(of deadlock: Contention.Deadlock, waitingFor name: LockName) -> String {

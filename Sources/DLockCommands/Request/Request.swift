@@ -27,6 +27,10 @@ struct Request: StoreNaming, Sendable {
     /// In the order of the command line.
     var names: [LockName] { [name] + also }
     var isExclusive: Bool { !shared && permits == nil }
+    var lockMode: LockMode {
+        if let permits { return .permit(of: permits) }
+        return shared ? .shared : .exclusive
+    }
     /// How long to wait; `nil` for ever.
     var timeout: Duration? { noWait ? .zero : wait }
 

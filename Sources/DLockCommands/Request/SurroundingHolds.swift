@@ -16,7 +16,7 @@ struct SurroundingHolds: Hashable, Sendable {
     /// The enclosing locks, with the innermost last.
     private(set) var holds: [Hold]
 
-    static let variable = "DLOCK_HELD"
+    static let variable = OuterHold.variable
     /// The limit for the variable, in bytes. A longer one would take room from the command's arguments. Beyond the
     /// limit, the outermost locks are left out.
     private static let longestText = 16_384
@@ -95,10 +95,5 @@ extension LockStatus {
     /// Whether one of the enclosing holds still holds this lock.
     func isHeld(by outer: [OuterHold], exclusively: Bool = false) -> Bool {
         holders(among: outer).contains { !exclusively || $0.mode == .exclusive }
-    }
-
-    /// The holders of this lock that are enclosing holds.
-    func holders(among outer: [OuterHold]) -> [Participant] {
-        holders.filter { holder in outer.contains { $0.name == name && $0.owner == holder.owner } }
     }
 }

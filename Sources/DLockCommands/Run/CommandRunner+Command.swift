@@ -14,6 +14,11 @@ extension CommandRunner {
         let wasAskedToYield: Bool
         /// Whether the command was ended to make way for a waiter (`--replaceable`).
         let wasReplaced: Bool
+        /// The states of the leases at the end of a command that runs once, and whose end has yet to be recorded.
+        let statesBeforeMark: [LeaseState]?
+
+        /// Whether such a command has ended by itself, and under valid leases.
+        var wasProtected: Bool { !wasOrdered && statesBeforeMark?.allSatisfy(\.isValid) == true }
     }
 
     /// Runs the command until it ends, or is ended because a lease is lost.
@@ -54,7 +59,8 @@ extension CommandRunner {
             exit: exit,
             wasOrdered: watch.hasOrdered,
             wasAskedToYield: launched?.wasNotified == true,
-            wasReplaced: watch.hasMadeWay
+            wasReplaced: watch.hasMadeWay,
+            statesBeforeMark: marker == nil ? nil : leases.leases.map(\.state)
         )
     }
 

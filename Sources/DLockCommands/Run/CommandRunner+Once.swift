@@ -2,6 +2,17 @@ import DistributedLocks
 
 /// The marks of a command that runs once in a slot.
 extension CommandRunner {
+    /// A start by cron is early by a moment at most, and must not cause mail. So only a longer wait is explained.
+    var jobWaitOptions: OnceMarker.WaitOptions {
+        var options = OnceMarker.WaitOptions()
+        options.waitsForEnd = invocation.waitForEnd
+        options.onPeriodWait = { [name, quiet = request.quiet] time in
+            guard !quiet, time > CommandRequester.silentWait else { return }
+            Console.error("waiting \(time.ageText) for the next period of \"\(name)\" to begin")
+        }
+        return options
+    }
+
     /// Takes the mark of the slot back: no command has been started.
     func takeBack(_ due: OnceMarker.DueRun?, _ held: HeldLocks) async {
         guard let marker, let due, let lease = held.main else { return }
@@ -34,11 +45,10 @@ extension CommandRunner {
             () -> Result<LockError?, any Error> in
             do { return .success(try await marker.end(due, code: code, lease)) } catch { return .failure(error) }
         }
-        switch try outcome.get() {
-        // A loss has a message of its own.
-        case nil, .lost?: break
-        case let failure?: Console.error("the end of the run of \"\(name)\" may not be recorded: \(failure)")
-        }
+        guard let failure = try outcome.get() else { return }
+        // A loss that has hit the command has a message of its own.
+        if case .lost(_, let reason) = failure, reason.isReportedByStore || !end.wasProtected { return }
+        Console.error("the end of the run of \"\(name)\" may not be recorded: \(failure)")
     }
 
     /// Releases the locks, if any, and says that the slot has its run.
@@ -46,7 +56,10 @@ extension CommandRunner {
     /// - Returns: The exit code.
     func skip(after run: OnceRun, _ held: HeldLocks?) async -> Int32 {
         await held?.release()
-        if held == nil, run.isUnderWay, await requester.alerts(of: name) { return DLockExit.conflict }
+        if held == nil, run.isUnderWay {
+            await requester.nesting.warnOfSkip(request, in: service)
+            if await requester.alerts(of: name) { return DLockExit.conflict }
+        }
         let report = OnceReport(name: name, run: run)
         if !request.quiet { Console.error(report.text) }
         return report.exitCode(waitsForEnd: invocation.waitForEnd, alreadyDone: invocation.alreadyDoneExitCode ?? 0)

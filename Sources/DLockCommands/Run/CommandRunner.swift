@@ -84,36 +84,20 @@ struct CommandRunner {
 
     /// Acquires the locks, unless the slot has its run; marks the slot if the command runs at most once in it.
     private func prepare() async throws -> Preparation {
-        // The usual case of a command that runs once: it needs no lock. The end of a run is awaited in the queue for
-        // the lock.
-        if let run = try await marker?.earlierRun(), !(run.isUnderWay && invocation.waitForEnd) {
-            return .done(run, nil)
-        }
         let asked = clock.now
-        let leases: LeaseGroup
-        if let marker, !invocation.waitForEnd {
-            switch try await marker.wait(for: { try await acquire() }) {
-            case .granted(let granted): leases = granted
-            case .obsolete(let run): return .done(run, nil)
-            }
-        } else {
-            leases = try await acquire()
+        guard let marker else {
+            let leases = try await acquire()
+            return .ready(hold(leases), nil, await beginRecord(leases, asked))
         }
-        let held = HeldLocks(
-            leases: leases,
-            requester: requester,
-            limits: invocation.limits,
-            signals: signals,
-            isBorrowed: !borrowed.isEmpty
-        )
-        guard let marker, let lease = held.main else { return .ready(held, nil, await beginRecord(leases, asked)) }
-        switch try await marker.look(under: lease) {
-        case .done(let run): return .done(run, held)
-        case .due(let due):
+        switch try await marker.awaitTurn(jobWaitOptions, acquire: { try await acquire(after: $0) }) {
+        case .done(let run, let leases):
+            return .done(run, leases.map(hold))
+        case .due(let due, let leases):
+            let held = hold(leases)
             // First, since a crash after the mark costs the slot its run.
             let recorder = await beginRecord(leases, asked)
             do {
-                try await marker.begin(due, lease)
+                if let lease = held.main { try await marker.begin(due, lease) }
             } catch {
                 await takeBack(due, held)
                 warn(ofRecord: await recorder?.discard())
@@ -123,9 +107,20 @@ struct CommandRunner {
         }
     }
 
-    private func acquire() async throws -> LeaseGroup {
+    /// `waited` is the part of `--wait` that earlier attempts have used.
+    private func acquire(after waited: Duration = .zero) async throws -> LeaseGroup {
         guard borrowed.isEmpty else { return try await request.asking { try await service.borrow(borrowed) } }
-        return try await requester.acquire { candidacy?.queued(behind: $0.holders.first) }
+        return try await requester.acquire(after: waited) { candidacy?.queued(behind: $0.holders.first) }
+    }
+
+    private func hold(_ leases: LeaseGroup) -> HeldLocks {
+        HeldLocks(
+            leases: leases,
+            requester: requester,
+            limits: invocation.limits,
+            signals: signals,
+            isBorrowed: !borrowed.isEmpty
+        )
     }
 
     /// Runs the command, and marks its slot. Releases the locks if it throws.
@@ -151,7 +146,7 @@ struct CommandRunner {
     private func release(_ held: HeldLocks, after end: CommandEnd, _ recorder: HoldRecorder?) async -> (
         end: ChildExit, cause: Cause
     ) {
-        let release = await held.releaseAfterWork(wasOrdered: end.wasOrdered)
+        let release = await held.releaseAfterWork(wasOrdered: end.wasOrdered, statesBeforeMark: end.statesBeforeMark)
         var loss = release.loss
         if loss == nil, held.isBorrowed { loss = await renew(borrowed) }
         // After the release, so that a loss during a slow write cannot fail the job.

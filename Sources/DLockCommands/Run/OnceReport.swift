@@ -8,7 +8,9 @@ struct OnceReport {
 
     /// For example `"report" has already run for v42, by web-3 (pid 8123, report.sh) at 2026-12-22 14:05`.
     var text: String {
-        "\"\(name)\" \(run.isUnderWay ? "is still running" : "has already run") \(StatusText.run(run))"
+        let text = "\"\(name)\" \(run.isUnderWay ? "is still running" : "has already run") \(StatusText.run(run))"
+        guard run.isOfFormerSchedule else { return text }
+        return text + "; the schedule has changed, and that run counts for this period too; to run anyway, add --rerun"
     }
 
     /// The exit code, which is `alreadyDone` as a rule. With `--wait-for-end`, a run that has failed passes on its

@@ -155,10 +155,3 @@ final class RequestTurns: Sendable {
         for admission in admissions { admission.open(()) }
     }
 }
-
-extension Request {
-    fileprivate var lockMode: LockMode {
-        if let permits { return .permit(of: permits) }
-        return shared ? .shared : .exclusive
-    }
-}

@@ -27,6 +27,8 @@ final class ServeSession: Sendable {
     let ownerClock = Mutex(OwnerClock())
     /// Sends an event to the owner. Must not block.
     let send: @Sendable (ServeEvent) -> Void
+    /// Whether the owner allows more time for an answer after the event `waiting`.
+    let ownerHandlesWaiting: Bool
     private let logger: Logger
     /// On the store's executor, a request needs the fewest thread switches.
     private let executor: (any TaskExecutor)?
@@ -41,12 +43,14 @@ final class ServeSession: Sendable {
         _ service: LockService,
         store: any LockStore,
         limit: Int = ServeLimits.openRequests,
+        ownerHandlesWaiting: Bool,
         logger: Logger,
         send: @escaping @Sendable (ServeEvent) -> Void
     ) {
         self.service = service
         executor = store.executor
         self.limit = limit
+        self.ownerHandlesWaiting = ownerHandlesWaiting
         self.logger = logger.forLibrary(clock: service.clock)
         self.send = send
         timers = Timers(clock: service.clock)

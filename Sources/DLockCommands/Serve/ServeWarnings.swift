@@ -22,7 +22,12 @@ final class ServeWarnings: Sendable {
 
     /// Sends a warning. May block if the warning goes to standard error.
     func send(_ message: String) {
-        let isTaken = route.withLock { route in
+        if !sendAsEvent(message) { Console.errorWithoutFlush(message) }
+    }
+
+    /// Sends a warning if that is possible as an event, which never blocks. Returns whether it was.
+    func sendAsEvent(_ message: String) -> Bool {
+        route.withLock { route in
             switch route {
             case .beforeHello(let waiting):
                 route = .beforeHello(waiting + [message])
@@ -35,7 +40,6 @@ final class ServeWarnings: Sendable {
                 return false
             }
         }
-        if !isTaken { Console.errorWithoutFlush(message) }
     }
 
     /// Sends the waiting warnings, and all later ones, as events. Call it after `hello`.

@@ -71,10 +71,14 @@ struct ServedHold {
     }
 
     /// Releases the locks. Returns the event `ended`, with `error` if there is one, and else with the first loss.
-    func release(with error: ServeFailure? = nil) async -> ServeEvent {
+    ///
+    /// `hasProtectedWork` says that the locks were valid when a job's work ended. They can have run out since, while
+    /// the store did not take the job's mark. That has not harmed the finished work.
+    func release(with error: ServeFailure? = nil, hasProtectedWork: Bool = false) async -> ServeEvent {
         var failure = error ?? loss
         let results = await leases.release()
         for case (let lease, .alreadyLost(let reason)) in zip(leases.leases, results) where failure == nil {
+            if hasProtectedWork, !reason.isReportedByStore { continue }
             failure = ServeFailure(loss: reason, message: lease.lossMessage(reason))
         }
         return .ended(id: id, failure, isPending: results.contains(.pending))

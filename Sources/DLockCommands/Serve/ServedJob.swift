@@ -6,6 +6,11 @@ import DistributedLocks
 /// mark, and records the start if the job is due. The work itself runs in the "owner", the process that has sent the
 /// request. The owner's `release` brings the outcome, which is written to the mark before the lock is released.
 struct ServedJob {
+    // The clients of 0.6.0 give up 15 s after a timeout, and 60 s after a try. Two seconds of that are left for the
+    // requests that follow the wait for a period.
+    private static let allowanceAfterTimeout = Duration.seconds(13)
+    private static let allowanceOfTry = Duration.seconds(58)
+
     let id: Int64
     let request: OnceRequest
     let schedule: OnceSchedule
@@ -16,30 +21,35 @@ struct ServedJob {
         let options = LockOptions(ttl: request.lock.ttl, label: request.lock.label)
         let lock = session.service.lock(request.lock.name, options: options)
         let marker = try OnceMarker(lock, schedule, request.guarantee)
-        switch try await lock.awaitTurn(marker, timeout: request.timeout) {
-        // The mark already shows a run, so the lock is not needed.
-        case .obsolete(let run):
+        switch try await lock.awaitTurn(marker, timeout: request.timeout, options: waitOptions) {
+        case .done(let run):
             return alreadyDone(run)
-        case .granted(let leases):
+        case .due(let due, let lease):
             do {
-                return try await runIfDue(under: leases, marker)
+                return try await run(due, marker, lease)
             } catch {
-                await leases.release()
+                await lease.release()
                 throw error
             }
         }
     }
 
-    private func runIfDue(under leases: LeaseGroup, _ marker: OnceMarker) async throws -> ServeEvent {
-        let lease = leases.leases[0]
-        let due: OnceMarker.DueRun
-        // Read the mark under the lock: the previous holder may just have run the job.
-        switch try await marker.look(under: lease) {
-        case .done(let run):
-            await leases.release()
-            return alreadyDone(run)
-        case .due(let run):
-            due = run
+    private var waitOptions: OnceMarker.WaitOptions {
+        var options = OnceMarker.WaitOptions()
+        if session.ownerHandlesWaiting {
+            options.onPeriodWait = { [id, session] time in session.send(.waiting(id: id, time)) }
+        } else if let timeout = request.timeout {
+            let allowance = timeout == .zero ? Self.allowanceOfTry : Self.allowanceAfterTimeout
+            options.answerLimit = PeriodWait.AnswerLimit(timeout: timeout, allowance: allowance)
+        }
+        return options
+    }
+
+    private func run(_ due: OnceMarker.DueRun, _ marker: OnceMarker, _ lease: Lease) async throws -> ServeEvent {
+        if due.lead > .zero {
+            session.warn(
+                "\"\(lease.name)\" starts \(due.lead.ageText) before its period; upgrade the client, so that it waits"
+            )
         }
         do {
             try await marker.begin(due, lease)
@@ -53,14 +63,16 @@ struct ServedJob {
         var hold = ServedHold(
             id: id,
             name: lease.name,
-            leases: leases,
+            leases: LeaseGroup(leases: [lease]),
             holdAtMost: request.holdAtMost,
             session: session
         )
         await hold.keep(reporting: grant)
+        let hasProtectedWork = hold.loss == nil && lease.state.isValid
         let outcome = hold.isReported ? session.outcome(of: id) : .notStarted
         let markError = await record(outcome, of: due, marker, lease)
-        return await hold.release(with: markError.map { ServeFailure(notRecorded: $0, after: hold.loss) })
+        let failure = markError.map { ServeFailure(notRecorded: $0, after: hold.loss) }
+        return await hold.release(with: failure, hasProtectedWork: hasProtectedWork)
     }
 
     /// Records the outcome in the job's mark. Returns an error if work that has succeeded could not be recorded, and
@@ -90,10 +102,12 @@ struct ServedJob {
     private func end(_ due: OnceMarker.DueRun, code: Int32, _ marker: OnceMarker, _ lease: Lease) async
         -> OnceMarkError?
     {
+        let wasValid = lease.state.isValid
         do {
             let failure = try await marker.end(due, code: code, lease)
             // The owner hears of a loss anyway.
-            if let failure, lease.state.isValid {
+            let isLost = !wasValid || lease.state.lossReason?.isReportedByStore == true
+            if let failure, !isLost {
                 session.warn("the end of the run of \"\(lease.name)\" may not be recorded: \(failure)")
             }
             return nil

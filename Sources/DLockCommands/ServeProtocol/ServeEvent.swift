@@ -30,6 +30,8 @@ enum ServeEvent: Equatable, Sendable {
 
     /// The first line. `isDefaultStore` says that no store was named.
     case hello(isDefaultStore: Bool)
+    /// A job waits this long for its period, which its timeout does not limit.
+    case waiting(id: Int64, Duration)
     case held(id: Int64, Grant, Deadline?)
     case renewed(id: Int64, Deadline)
     /// The owner has to stop its work, and then send `release`.
@@ -47,7 +49,7 @@ enum ServeEvent: Equatable, Sendable {
     var id: Int64? {
         switch self {
         case .held(let id, _, _), .renewed(let id, _), .lost(let id, _), .released(let id), .ended(let id, _, _): id
-        case .answered(let id, _): id
+        case .waiting(let id, _), .answered(let id, _): id
         case .hello, .error, .warning: nil
         }
     }
@@ -58,6 +60,8 @@ enum ServeEvent: Equatable, Sendable {
         switch self {
         case .hello(let isDefaultStore):
             Self.helloLine(isDefaultStore: isDefaultStore)
+        case .waiting(let id, let time):
+            #"{"event":"waiting","id":\#(id),"seconds":\#(time / .seconds(1))}\#n"#
         case .held(let id, let grant, let deadline):
             #"{"event":"held","id":\#(id)\#(grant.fields)\#(deadline?.fields ?? "")}\#n"#
         case .renewed(let id, let deadline):

@@ -21,6 +21,11 @@ struct ZoneRules: Hashable, Sendable {
         return Span(start: max(span.start, spans[index].start), offset: span.offset)
     }
 
+    /// The seconds by which local time is ahead of UTC.
+    func offset(at time: UnixTime) -> Int64 {
+        span(at: time.microseconds.floored(by: 1_000_000)).offset
+    }
+
     /// The first time in a range at which the zone's clocks show `local` or later; `nil` if there is none.
     func firstTime(reachingLocal local: Int64, in range: ClosedRange<Int64>) -> Int64? {
         var first: Int64?

@@ -58,6 +58,13 @@ public struct LockConfiguration: Sendable {
     /// The locks that are held around this process, the innermost last.
     package var outerHolds: [OuterHold] = []
 
+    /// The locks of the enclosing `dlock` processes, in all stores. They only cause warnings.
+    package var enclosingHolds = OuterHold.inherited
+
+    package var givenWarnings = GivenWarnings.ofProcess
+    /// Called with each warning that is logged, at once and on any thread.
+    package var onWarning: (@Sendable (UsageWarning) -> Void)?
+
     /// Called when a task waits for a lock whose holder waits for it.
     package var onDeadlock: (@Sendable (LockName, Contention.Deadlock) -> Void)?
     /// Runs the tasks of bodies and requests; the default executor if `nil`. A simulation decides here when they go on.

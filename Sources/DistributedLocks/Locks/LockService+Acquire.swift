@@ -24,6 +24,8 @@ extension LockService {
         let owner = newOwner(inside: held)
         let watch = mayDeadlock ? DeadlockWatch(lock, as: owner, holding: held) : nil
         defer { watch?.end() }
+        let mayWaitForParent = mayBeEnclosed(lock.name) && waitLimit == .unlimited
+        let onQueued = mayWaitForParent ? checkingEnclosure(of: lock, onQueued) : onQueued
         var request = makeRequest(lock, waitLimit: waitLimit, owner: owner, onQueued: queuedAction(watch, onQueued))
         request.beginsLater = !isHandedOut
         let span = spans?.startAcquire(lock.name, lock.mode)

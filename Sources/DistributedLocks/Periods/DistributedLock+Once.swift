@@ -9,8 +9,8 @@ extension DistributedLock {
     ///
     /// Call it on every machine, as often as is convenient; no process has to run between two periods. The store keeps
     /// the last runs beside the name of the lock, and only its clock decides which period it is. A call shortly before
-    /// a period, by up to 1 % of its length and at most 30 s, counts for that period. If the clock is set back, no body
-    /// runs until the next period that had no run.
+    /// a period, by up to 1 % of its length and at most 30 s, counts for that period, and waits for it without the lock.
+    /// If the clock is set back, no body runs until the next period that had no run.
     ///
     /// The body runs like that of ``withLock(timeout:_:)``: it is cancelled when the lease is lost, and the lock is
     /// released in every case. The lock is never re-entrant here: a task that holds it already gets
@@ -22,8 +22,8 @@ extension DistributedLock {
     ///     least a week.
     ///   - start: When one of the periods begins; 1970-01-01 00:00 UTC by default, so that days begin at midnight UTC.
     ///   - guarantee: Whether interrupted work is skipped (the default) or retried.
-    ///   - timeout: How long to wait while another client holds the lock; zero by default, no timeout if `nil`. Does
-    ///     not limit the body.
+    ///   - timeout: How long to wait while another client holds the lock; zero by default, no timeout if `nil`. It
+    ///     limits neither the wait for the period nor the body.
     ///   - body: Receives the lease, with its fencing token.
     /// - Returns: Whether the body ran, with its result. If not, the run that the period has, or the client that holds
     ///   the lock.
@@ -53,6 +53,7 @@ extension DistributedLock {
     /// }
     /// ```
     @discardableResult
+    @_disfavoredOverload  // A function that fits both forms gets only the lease.
     public func once<Value: Sendable>(
         per period: Duration,
         from start: UnixTime = UnixTime(microseconds: 0),
@@ -72,7 +73,7 @@ extension DistributedLock {
     /// try await locks.lock("report").once(each: .month, zone: "Europe/Berlin") { lease in … }
     /// ```
     ///
-    /// The store's clock decides which period it is. A call up to 30 s before a period counts for that period. In UTC,
+    /// The store's clock decides which period it is. A call up to 30 s before a period waits for that period. In UTC,
     /// hours and days are the same periods as those of `once(per:)`, so machines may use either form.
     ///
     /// - Parameters:
@@ -105,6 +106,7 @@ extension DistributedLock {
     /// }
     /// ```
     @discardableResult
+    @_disfavoredOverload  // A function that fits both forms gets only the lease.
     public func once<Value: Sendable>(
         each period: CalendarPeriod,
         zone: String = "UTC",
@@ -124,8 +126,9 @@ extension DistributedLock {
     /// try await locks.lock("invoices").once(in: "2026-11") { lease in … }
     /// ```
     ///
-    /// The lock remembers the names of the last dozen slots, byte by byte, for at least two years. So machines may
-    /// alternate between two slots, for example around midnight. An older slot gets another run.
+    /// The lock remembers the names of the last 13 slots, byte by byte, for at least two years. So machines may
+    /// alternate between two slots, for example around midnight. An older slot gets another run, so a slot is no
+    /// idempotency key. A warning is logged if a slot is forgotten within an hour of its run.
     ///
     /// - Parameters:
     ///   - slot: One line of up to 256 bytes.
@@ -151,72 +154,17 @@ extension DistributedLock {
         _ body: sending @escaping @concurrent (Lease, OnceMarker.DueRun) async throws -> Value
     ) async throws -> OnceResult<Value> {
         let marker = try OnceMarker(self, schedule, guarantee)
-        let lease: Lease
+        let turn: JobTurn
         do {
-            switch try await awaitTurn(marker, timeout: timeout) {
-            case .granted(let held): lease = held.leases[0]
-            case .obsolete(let run): return .alreadyDone(run)
-            }
+            turn = try await awaitTurn(marker, timeout: timeout)
         } catch LockError.busy(_, let contention) {
             return .busy(contention)
         } catch LockError.timedOut(_, _, let contention) {
             return .busy(contention)
         }
-        return try await runIfDue(marker, under: lease, body: body)
-    }
-
-    /// Acquires the lock, unless the present slot has had its run.
-    package func awaitTurn(
-        _ marker: OnceMarker,
-        timeout: Duration?,
-        onQueued: (@Sendable (Contention) -> Void)? = nil
-    ) async throws -> CheckedWait<OnceRun> {
-        // The usual case, for which no lock is needed.
-        if let run = try await marker.earlierRun() {
-            service.keeper.storeAccepted()
-            return .obsolete(run)
-        }
-        // `holdAtLeast` applies only to work, so the lease is handed out when the work begins.
-        let limit = service.waitLimit(timeout: timeout)
-        return try await marker.wait {
-            LeaseGroup(leases: [
-                try await service.acquire(self, waitLimit: limit, onQueued: onQueued, isHandedOut: false)
-            ])
-        }
-    }
-
-    /// Runs `body` and records the run, if the present slot still needs one. Releases the lease in every case.
-    ///
-    /// `admit` is called before anything is marked. It throws to leave the slot without a run.
-    func runIfDue<Value: Sendable>(
-        _ marker: OnceMarker,
-        under lease: Lease,
-        admit: @escaping @Sendable (OnceMarker.DueRun) async throws -> Void = { _ in },
-        body: sending @escaping @concurrent (Lease, OnceMarker.DueRun) async throws -> Value
-    ) async throws -> OnceResult<Value> {
-        try await ScopedHold(lease, form: .job).run { lease in
-            let due: OnceMarker.DueRun
-            switch try await marker.look(under: lease) {
-            case .done(let earlier): return .alreadyDone(earlier)
-            case .due(let run): due = run
-            }
-            try await admit(due)
-            do {
-                try await marker.begin(due, lease)
-                if let loss = lease.handOut() { throw loss }
-            } catch {
-                try? await marker.takeBack(due, lease)
-                throw error
-            }
-            let value: Value
-            do {
-                value = try await body(lease, due)
-            } catch {
-                _ = try? await marker.end(due, code: 1, lease)
-                throw error
-            }
-            try await marker.end(due, code: 0, lease)
-            return .ran(value)
+        switch turn {
+        case .done(let run): return .alreadyDone(run)
+        case .due(let due, let lease): return .ran(try await run(due, marker, under: lease, body: body))
         }
     }
 }

@@ -1,16 +1,48 @@
 /// The period that a run of a job counts for, by the store's clock.
 ///
-/// Compute dates from it, and not from this machine's clock, which can still show the previous period.
-public struct JobPeriod: Hashable, Sendable {
+/// Compute dates from it, and not from this machine's clock, which can show the previous period, or the next one during
+/// a late run. Two periods are equal if they have the same start and end, whatever their zones.
+public struct JobPeriod: Sendable {
     /// The first instant of the period. For a day, week or month it is midnight in the job's time zone.
     public let start: UnixTime
     /// The start of the next period.
     public let end: UnixTime
+    /// The offset of the job's time zone at ``start``.
+    private let secondsFromUTC: Int64
 
-    /// Describes a period, for example in a test of a job's body.
+    /// Describes a period whose date is that of UTC, for example in a test of a job's body.
     public init(start: UnixTime, end: UnixTime) {
+        self.init(start: start, end: end, secondsFromUTC: 0)
+    }
+
+    /// Describes a period whose date is that of a time zone, for example in a test of a job's body.
+    ///
+    /// - Throws: ``LockError/invalid(_:)`` for a zone that is not in the system's time zone database.
+    @_disfavoredOverload  // So that `JobPeriod.init` still names the form without a zone.
+    public init(start: UnixTime, end: UnixTime, zone: String) throws(LockError) {
+        let offset = try ZoneDatabase.system.rules(of: zone).offset(at: start)
+        self.init(start: start, end: end, secondsFromUTC: offset)
+    }
+
+    @_disfavoredOverload
+    init(start: UnixTime, end: UnixTime, secondsFromUTC: Int64) {
         self.start = start
         self.end = end
+        self.secondsFromUTC = secondsFromUTC
+    }
+
+    /// The year of ``start`` in the job's time zone. For periods of equal length, that zone is UTC.
+    public var year: Int { Int(date.year) }
+
+    /// The month of ``start`` in the job's time zone, from 1 to 12.
+    public var month: Int { Int(date.month) }
+
+    /// The day of the month of ``start`` in the job's time zone, from 1.
+    public var day: Int { Int(date.day) }
+
+    private var date: CivilDate {
+        let localSeconds = start.microseconds.floored(by: 1_000_000) + secondsFromUTC
+        return CivilDate(days: localSeconds.floored(by: CivilDate.secondsPerDay))
     }
 
     var length: Duration { end.age(of: start) ?? .zero }
@@ -26,6 +58,19 @@ public struct JobPeriod: Hashable, Sendable {
     func overlapsMost(of other: JobPeriod) -> Bool {
         let overlap = JobPeriod(start: max(start, other.start), end: min(end, other.end))
         return overlap.length * 2 > max(length, other.length)
+    }
+}
+
+extension JobPeriod: Hashable {
+    /// Whether the periods have the same start and end.
+    public static func == (lhs: JobPeriod, rhs: JobPeriod) -> Bool {
+        lhs.start == rhs.start && lhs.end == rhs.end
+    }
+
+    /// Hashes the start and the end.
+    public func hash(into hasher: inout Hasher) {
+        hasher.combine(start)
+        hasher.combine(end)
     }
 }
 

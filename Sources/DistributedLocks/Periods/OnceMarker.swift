@@ -3,7 +3,7 @@ import Logging
 /// Reads and writes the note with the runs of a lock; ``OnceNote`` describes its meaning.
 package struct OnceMarker: Sendable {
     /// Whether the present slot needs a run.
-    package enum Finding: Sendable {
+    enum Finding: Sendable {
         /// The slot needs a run.
         case due(DueRun)
         /// The slot has this run, which may still be under way, or may have failed.
@@ -15,25 +15,30 @@ package struct OnceMarker: Sendable {
         fileprivate let run: OnceRun
         /// `nil` for a named slot.
         package let period: JobPeriod?
-        /// The note that its mark replaces.
-        fileprivate let noteBefore: [UInt8]
+        /// The note that has shown the run to be due, and that its mark replaces.
+        let noteBefore: LockNote
         fileprivate let start: LeaseClock.Instant
 
-        /// The time of the store at which the run was found to be due.
-        var began: UnixTime { run.began }
+        /// How long it is until the period begins; zero if it has.
+        package var lead: Duration { period?.start.age(of: noteBefore.storeTime) ?? .zero }
 
         /// The note of the run.
         fileprivate var note: OnceNote {
-            var note = OnceNote(run, after: OnceNote(noteBefore))
+            var note = OnceNote(run, after: OnceNote(noteBefore.bytes))
             note.periodEnd = period?.end
             return note
         }
     }
 
-    private let lock: DistributedLock
+    /// A slot that is displaced sooner than this after its run was most likely meant to be remembered.
+    private static let shortestSlotMemory = Duration.seconds(3_600)
+
+    let lock: DistributedLock
     package let schedule: OnceSchedule
-    private let guarantee: OnceGuarantee
-    private let repeats: Bool
+    let guarantee: OnceGuarantee
+    let repeats: Bool
+    /// For a caller with a timer: the run that it asks for at a time of the store.
+    var scheduledRun: (@Sendable (UnixTime) -> ScheduledRun)?
 
     private var store: any LockStore { lock.service.store }
     private var keeper: LeaseKeeper { lock.service.keeper }
@@ -66,7 +71,7 @@ package struct OnceMarker: Sendable {
     ///
     /// - Throws: The errors of the store; also if the note does not show whether the slot had its run, and the work
     ///   must not run twice.
-    package func look(under lease: Lease) async throws -> Finding {
+    func look(under lease: Lease) async throws -> Finding {
         let (note, isUnderWay) = try await keeper.outages.retrying(lock.name, .until(deadline(under: lease))) { _ in
             try await store.noteOfRuns(lock.name)
         }
@@ -74,8 +79,9 @@ package struct OnceMarker: Sendable {
     }
 
     private func finding(_ note: LockNote, isUnderWay: Bool) throws -> Finding {
+        let scheduled = scheduledRun?(note.storeTime)
         if !repeats {
-            switch schedule.decide(note) {
+            switch schedule.decide(note, guarantee, scheduled: scheduled) {
             case .marked(let run):
                 let run = run.settled(isUnderWay: isUnderWay)
                 if guarantee == .atMostOnce || run.hasSucceeded { return .done(run) }
@@ -86,33 +92,26 @@ package struct OnceMarker: Sendable {
         }
         var holder = lock.service.configuration.holder
         holder.label = lock.options.label ?? holder.label
-        let run = OnceRun(slot: schedule.slot(at: note.storeTime), began: note.storeTime, holder: holder)
-        let period = schedule.period(at: note.storeTime)
-        return .due(DueRun(run: run, period: period, noteBefore: note.bytes, start: store.clock.now))
+        let period = scheduled?.period ?? schedule.period(at: note.storeTime)
+        let slot = period.map { OnceSlot.period($0.start) } ?? schedule.slot(at: note.storeTime)
+        let run = OnceRun(slot: slot, began: note.storeTime, holder: holder)
+        return .due(DueRun(run: run, period: period, noteBefore: note, start: store.clock.now))
     }
 
     /// Looks without the lock, since most calls have nothing to do.
     ///
-    /// - Returns: The run that the present slot has. `nil` if it has none, and if the store cannot be reached: the look
-    ///   under the lock decides then.
+    /// - Returns: `nil` if the work runs in any case, and if the store cannot be reached. The look under the lock
+    ///   decides then.
     /// - Throws: Errors that waiting does not solve.
-    package func earlierRun() async throws -> OnceRun? {
+    func lookWithoutLock() async throws -> Finding? {
         if repeats { return nil }
         do {
             let (note, isUnderWay) = try await store.noteOfRuns(lock.name)
-            if case .done(let run) = try finding(note, isUnderWay: isUnderWay) { return run }
+            return try finding(note, isUnderWay: isUnderWay)
         } catch let error as LockError where keeper.outages.isOutage(error) {
             // The acquire that follows waits for the store, and looks again.
+            return nil
         }
-        return nil
-    }
-
-    /// Waits for the locks. Work that runs at most once leaves the queue when another client has begun its slot.
-    package func wait(
-        for acquire: @escaping @Sendable () async throws -> LeaseGroup
-    ) async throws -> CheckedWait<OnceRun> {
-        guard guarantee == .atMostOnce, !repeats else { return .granted(try await acquire()) }
-        return try await lock.service.wait(for: acquire) { try await earlierRun() }
     }
 
     /// Marks the slot before its work begins, if the work runs at most once.
@@ -120,6 +119,7 @@ package struct OnceMarker: Sendable {
     /// - Throws: ``LockError/lost(_:_:)`` if the lock is no longer held; the errors of the store. The work must not
     ///   begin then. The slot may be marked all the same: see ``takeBack(_:_:)``.
     package func begin(_ due: DueRun, _ lease: Lease) async throws {
+        warnOfDisplacedSlot(due)
         guard guarantee == .atMostOnce else { return }
         var note = due.note
         note.owner = lease.owner
@@ -133,7 +133,7 @@ package struct OnceMarker: Sendable {
     /// - Throws: The errors of the store. The slot may stay marked.
     package func takeBack(_ due: DueRun, _ lease: Lease) async throws {
         guard guarantee == .atMostOnce else { return }
-        let answer = await writeInAnyCase(due.noteBefore, keptFor: OnceSchedule.namedSlotLifetime, lease)
+        let answer = await writeInAnyCase(due.noteBefore.bytes, keptFor: OnceSchedule.namedSlotLifetime, lease)
         guard try answer.get() != nil else { throw noAnswer }
     }
 
@@ -169,6 +169,13 @@ package struct OnceMarker: Sendable {
             metadata: LockMetadata.of(lease.record.claim)
         )
         return reason
+    }
+
+    private func warnOfDisplacedSlot(_ due: DueRun) {
+        guard due.period == nil, let former = OnceNote(due.noteBefore.bytes) else { return }
+        guard let displaced = due.note.slot(displacedFrom: former) else { return }
+        let age = due.run.began.age(of: displaced.began) ?? .zero
+        if age < Self.shortestSlotMemory { lock.service.warnOnce(.slotDisplaced(lock.name, age: age)) }
     }
 
     /// How long the store has to keep a note: as long as the longest slot in it needs.

@@ -31,7 +31,7 @@ struct OnceNote: Hashable, Sendable {
     private(set) var earlier: [EarlierSlot]
 
     /// The number of earlier slots that are remembered. They fit into a note even with the longest texts.
-    private static let mostEarlier = 12
+    static let mostEarlier = 12
 
     /// The note of a run that follows those of another note.
     init(_ run: OnceRun, after last: OnceNote?) {
@@ -45,8 +45,26 @@ struct OnceNote: Hashable, Sendable {
 
     /// The period of the last run, if the mark has its end.
     var period: JobPeriod? {
-        guard case .period(let start) = run.slot, let periodEnd else { return nil }
+        guard case .period(let start) = run.slot, let periodEnd, start < periodEnd else { return nil }
         return JobPeriod(start: start, end: periodEnd)
+    }
+
+    /// Whether the last run began after the end of its period, as that of a service can.
+    var isLate: Bool { period.map { run.began >= $0.end } ?? false }
+
+    /// When the last run began. For a late one it is the last instant of its period, so that it uses up no other one.
+    var beganInPeriod: UnixTime {
+        guard let period, isLate else { return run.began }
+        return UnixTime(microseconds: period.end.microseconds - 1)
+    }
+
+    /// Whether the period of the last run is about as long as `other`, as far as the mark shows.
+    func mayHaveLength(of other: JobPeriod) -> Bool { period?.isAboutAsLong(as: other) ?? true }
+
+    /// The earlier slot of `former` for which this note, its successor, has no room.
+    func slot(displacedFrom former: OnceNote) -> EarlierSlot? {
+        guard let oldest = former.earlier.last, oldest.digest != run.slot.digest else { return nil }
+        return earlier.contains { $0.digest == oldest.digest } ? nil : oldest
     }
 
     /// The run that a slot had before the last run.

@@ -27,6 +27,8 @@ public struct OnceRun: Hashable, Sendable {
     /// Whether the run is neither under way nor known to have succeeded: its client has died or lost the lock, or, in
     /// an older slot, the work has failed.
     package var isInterrupted = false
+    /// Whether the run has another zone or start than the caller, and counts only because the work must not run twice.
+    package var isOfFormerSchedule = false
 
     /// Describes a run.
     public init(slot: OnceSlot, began: UnixTime, holder: Holder) {

@@ -1,30 +1,10 @@
-/// The slots in which work runs, and the decision whether the present one still needs a run.
+/// The slots in which work runs.
 package struct OnceSchedule: Hashable, Sendable {
     private enum Slots: Hashable, Sendable {
         /// Periods of equal length, in microseconds. One of them begins at `start`.
         case periods(length: Int64, start: UnixTime)
         case calendar(CalendarPeriod, ZoneRules)
         case named(String)
-    }
-
-    /// The state of the present slot, as a note shows it.
-    enum Decision: Hashable, Sendable {
-        /// The slot needs a run.
-        case due(OnceSlot)
-        /// The slot has this run, in whatever state.
-        case marked(OnceRun)
-        /// The slot may have had its run.
-        case unclear(Doubt)
-    }
-
-    /// Why a note does not show whether the present slot had its run.
-    enum Doubt: Hashable, Sendable {
-        /// The note is not that of a run.
-        case foreign
-        /// A newer version has written the note.
-        case newer
-        /// The clock of the store was far ahead during this run, or has been set back since.
-        case ahead(OnceRun)
     }
 
     private let slots: Slots
@@ -97,14 +77,21 @@ package struct OnceSchedule: Hashable, Sendable {
         guard case .period(let start) = slot(at: time) else { return nil }
         let microsecondsLeft = timeLeft(at: time).attoseconds / 1_000_000_000_000
         let end = Int128(time.microseconds) + microsecondsLeft
-        return JobPeriod(start: start, end: UnixTime(microseconds: Int64(clamping: end)))
+        return JobPeriod(
+            start: start,
+            end: UnixTime(microseconds: Int64(clamping: end)),
+            secondsFromUTC: secondsFromUTC(at: start)
+        )
     }
 
     /// A time in ISO 8601, with the offset of the schedule's zone, so that the text shows the local date.
     package func localText(of time: UnixTime) -> String {
-        guard case .calendar(_, let zone) = slots else { return time.text(minutesFromUTC: 0) }
-        let offset = zone.span(at: time.microseconds.floored(by: 1_000_000)).offset
-        return time.text(minutesFromUTC: offset / 60)
+        time.text(minutesFromUTC: secondsFromUTC(at: time) / 60)
+    }
+
+    private func secondsFromUTC(at time: UnixTime) -> Int64 {
+        guard case .calendar(_, let zone) = slots else { return 0 }
+        return zone.offset(at: time)
     }
 
     /// How long after `time` its ``slot(at:)`` ends. A named slot lasts while it is remembered.
@@ -130,28 +117,5 @@ package struct OnceSchedule: Hashable, Sendable {
 
     private func countedSecond(_ time: UnixTime) -> Int64 {
         time.microseconds.floored(by: 1_000_000) + longestLead / 1_000_000
-    }
-
-    /// Whether the slot at the time of the store needs a run.
-    func decide(_ note: LockNote) -> Decision {
-        let present = slot(at: note.storeTime)
-        guard !note.bytes.isEmpty else { return .due(present) }
-        guard let last = OnceNote(note.bytes) else {
-            return .unclear(OnceNote.isNewer(note.bytes) ? .newer : .foreign)
-        }
-        if last.run.slot.covers(present) {
-            return last.run.isFarAhead(of: note.storeTime) ? .unclear(.ahead(last.run)) : .marked(last.run)
-        }
-        if counts(last, forPeriodAt: note.storeTime) { return .marked(last.run) }
-        return last.earlierRun(in: present).map { .marked($0) } ?? .due(present)
-    }
-
-    /// Whether the run of a period that began earlier counts for the present one, as after a change of the schedule.
-    private func counts(_ last: OnceNote, forPeriodAt time: UnixTime) -> Bool {
-        guard case .period = last.run.slot, let present = period(at: time) else { return false }
-        // Another zone or start. When the run began says nothing: a job can be due late in its period.
-        if let marked = last.period, marked.isAboutAsLong(as: present) { return marked.overlapsMost(of: present) }
-        // Another length, or a mark without an end.
-        return slot(at: last.run.began) == .period(present.start)
     }
 }

@@ -14,16 +14,13 @@ struct JobLoop: Sendable {
         let error: any Error
     }
 
-    /// The lock was granted in another period, whose run has to wait.
-    private struct NotDueYet: Error {}
-
     private let lock: DistributedLock
     private let timetable: JobTimetable
     /// Reads and writes the mark.
     private let marker: OnceMarker
     private let body: Body
     private let metrics: JobMetrics?
-    /// Reads the store's time and the mark, and reports periods that have ended without a run.
+    /// Reads the store's time and the mark, says which run may start, and reports missed ones.
     private let watch: JobWatch
     /// Decides whether to retry after the store has denied access. A denial at the first start is a wrong setting.
     private let denials: DenialGrace
@@ -37,7 +34,7 @@ struct JobLoop: Sendable {
         self.marker = marker
         self.body = body
         metrics = JobMetrics(store: lock.service.store.label, factory: lock.service.configuration.metricsFactory)
-        watch = JobWatch(lock, timetable, metrics: metrics)
+        watch = JobWatch(lock, timetable, marker.guarantee, metrics: metrics)
         denials = DenialGrace(lock.service)
     }
 
@@ -65,9 +62,8 @@ struct JobLoop: Sendable {
         var pauses = PollInterval(limits, factor: 2)
         while true {
             do {
-                return try await attempt()
-            } catch is NotDueYet {
-                continue
+                guard let alarm = try await attempt() else { continue }
+                return alarm
             } catch let failure as BodyFailure {
                 loop.report(failure.error, "The body of a job failed")
             } catch {
@@ -84,23 +80,53 @@ struct JobLoop: Sendable {
 
     /// Runs the job if it is due.
     ///
-    /// - Returns: The alarm for the next time at which it is due.
-    private func attempt() async throws -> JobAlarm {
+    /// - Returns: The alarm for the next time at which it is due; `nil` if the next attempt has to follow at once.
+    private func attempt() async throws -> JobAlarm? {
         try locks.checkOpen()
-        let reading = try await watch.readStoreTime()
-        let now = reading.storeTime
-        let period = timetable.period(at: now)
-        let dueTime = timetable.dueTime(in: period)
-        guard dueTime <= now else { return reading.alarm(at: dueTime) }
-        // This pause is without the lock, so that a process whose clock is right can run the job meanwhile.
-        if let time = clockWait(storeTime: now) { try await loop.pause(for: time) }
+        let reading = try await watch.read()
+        let run = timetable.run(at: reading.storeTime)
+        switch watch.verdict(on: reading.note) {
+        case .skip:
+            break
+        case .tooLate:
+            watch.close(run)
+            reportTooLate(run, isFirstRun: reading.note.bytes.isEmpty)
+        case .start:
+            // This pause is without the lock, so that a process whose clock is right can run the job meanwhile.
+            if let time = clockWait(storeTime: reading.storeTime) { try await loop.pause(for: time) }
+            guard try await takeTurn(expecting: run) else { return nil }
+        }
+        return reading.alarm(at: timetable.run(after: run).dueTime)
+    }
+
+    /// Waits for the lock, and runs the body unless another process has done so.
+    ///
+    /// - Returns: `false` if the lock came at a time at which no run may start.
+    private func takeTurn(expecting expected: ScheduledRun) async throws -> Bool {
         // No timeout: the holder may fail, or may still work for an earlier period.
         let turn = try await locks.untilShutdown {
             try await lock.awaitTurn(marker, timeout: nil) { _ in denials.storeAccepted() }
         }
-        if case .granted(let held) = turn { try await work(under: held.leases[0], expecting: period) }
-        watch.settle(period)
-        return reading.alarm(at: timetable.dueTime(in: timetable.period(at: period.end)))
+        guard case .due(let due, let lease) = turn else {
+            watch.close(expected)
+            // The run that has ended the wait may be that of a later period, so that this one is missed.
+            if watch.isOpen(expected) { _ = try await watch.read() }
+            return true
+        }
+        try await lease.declineIfShuttingDown()
+        watch.take(due.noteBefore)
+        guard mayStart(after: due.noteBefore, expecting: expected) else {
+            await lease.release()
+            return false
+        }
+        try await work(due, under: lease)
+        return true
+    }
+
+    /// Whether a run may start by the note that was read under the lock. That may have been long after `expected`.
+    private func mayStart(after note: LockNote, expecting expected: ScheduledRun) -> Bool {
+        guard watch.verdict(on: note) == .start else { return false }
+        return timetable.run(at: note.storeTime) == expected || clockWait(storeTime: note.storeTime) == nil
     }
 
     /// How long a due run waits for the local wall clock to reach the due time too; `nil` if it does not wait.
@@ -108,30 +134,25 @@ struct JobLoop: Sendable {
         timetable.clockWait(storeTime: storeTime, localTime: locks.configuration.wallClock.now)
     }
 
-    private func work(under lease: Lease, expecting period: JobPeriod) async throws {
-        try await lease.declineIfShuttingDown()
+    private func work(_ due: OnceMarker.DueRun, under lease: Lease) async throws {
+        let run = timetable.run(at: due.noteBefore.storeTime)
         do {
-            _ = try await lock.runIfDue(marker, under: lease) { due in
-                try await admit(at: due.began, under: lease, expecting: period)
-            } body: { lease, due in
-                try await runBody(lease, timetable.period(at: due.began))
-            }
+            try await lock.run(due, marker, under: lease) { lease, _ in try await runBody(lease, run.period) }
         } catch let error as OnceMarkError where lease.state.lossReason == nil {
             if isFatal(error.reason) { throw error.reason }
             // With a store that refuses every mark, retries would repeat finished work for the whole period.
             loop.report(error, "The run of a job could not be recorded")
         }
+        watch.settle(run)
     }
 
-    /// Throws unless the job is due at `storeTime`, which was read under the lock. The lock may have been granted long
-    /// after the period `expected`.
-    private func admit(at storeTime: UnixTime, under lease: Lease, expecting expected: JobPeriod) async throws {
-        let period = timetable.period(at: storeTime)
-        guard timetable.dueTime(in: period) <= storeTime else { throw NotDueYet() }
-        guard period != expected else { return }
-        guard clockWait(storeTime: storeTime) == nil else { throw NotDueYet() }
-        // The new mark would hide the periods that have passed during the wait.
-        _ = try await watch.readStoreTime(under: lease)
+    /// At a job's first deployment, the skip is what the limit is for.
+    private func reportTooLate(_ run: ScheduledRun, isFirstRun: Bool) {
+        locks.configuration.logger.log(
+            level: isFirstRun ? .info : .warning,
+            "A run of a job is too late to start",
+            metadata: [LockMetadata.name: "\(lock.name)", "lock.period": "\(run.period)"]
+        )
     }
 
     private func runBody(_ lease: Lease, _ period: JobPeriod) async throws {

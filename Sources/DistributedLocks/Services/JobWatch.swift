@@ -1,15 +1,17 @@
 import Logging
 import Synchronization
 
-/// Reads the note of a job, and reports the periods that have ended without a run.
+/// Reads the note of a job. From the notes so far it knows which run may start, and reports those that were missed.
 ///
 /// The job's loop reads through it. While that loop waits for the lock or the body, ``run()`` reads in its place.
 final class JobWatch: Sendable {
-    /// The store's time in a note.
+    /// A note, and when it arrived.
     struct Reading {
-        let storeTime: UnixTime
+        let note: LockNote
         /// Started when the note arrived.
         fileprivate let arrival: JobAlarm
+
+        var storeTime: UnixTime { note.storeTime }
 
         /// The alarm for a later time of the store.
         func alarm(at time: UnixTime) -> JobAlarm {
@@ -20,6 +22,7 @@ final class JobWatch: Sendable {
     }
 
     private struct State {
+        var admission: JobAdmission
         var missed: MissedPeriods
         var warnings = GapWarnings()
         var lastRead: Reading?
@@ -30,6 +33,7 @@ final class JobWatch: Sendable {
     private static let shortestInterval = Duration.milliseconds(100)
 
     private let lock: DistributedLock
+    private let guarantee: OnceGuarantee
     private let metrics: JobMetrics?
     private let state: Mutex<State>
     private let firstRead = Latch<Void>()
@@ -37,20 +41,21 @@ final class JobWatch: Sendable {
     private var locks: LockService { lock.service }
     private var loop: ServiceLoop { ServiceLoop(lock: lock) }
 
-    init(_ lock: DistributedLock, _ timetable: JobTimetable, metrics: JobMetrics?) {
+    init(_ lock: DistributedLock, _ timetable: JobTimetable, _ guarantee: OnceGuarantee, metrics: JobMetrics?) {
         self.lock = lock
+        self.guarantee = guarantee
         self.metrics = metrics
-        state = Mutex(State(missed: MissedPeriods(timetable)))
+        state = Mutex(State(admission: JobAdmission(timetable, guarantee), missed: MissedPeriods(timetable)))
     }
 
-    /// Reads the note at the end of each period that is not settled. Ends by throwing, on cancellation or shutdown.
+    /// Reads the note whenever an open run stops being due. Ends by throwing, on cancellation or shutdown.
     func run() async throws {
         try await firstRead.value()
         var pauses = PollInterval(ServiceLoop.pauses, factor: 2)
         while true {
             while let time = nextSleep { try await loop.pause(for: time) }
             do {
-                _ = try await readStoreTime()
+                _ = try await read()
                 pauses.reset()
             } catch {
                 // The job's loop or its lease reports the outage. The next note shows what was missed meanwhile.
@@ -59,37 +64,88 @@ final class JobWatch: Sendable {
         }
     }
 
-    /// Records that a period needs no further run.
-    func settle(_ period: JobPeriod) {
-        state.withLock { $0.missed.settle(period) }
+    /// Whether this process may start the run that is due at the time of a note. The note has been read or taken here.
+    func verdict(on note: LockNote) -> JobAdmission.Verdict {
+        state.withLock { $0.admission.verdict(on: note) }
     }
 
-    /// Reads the note, and reports the gap that it shows.
+    /// Whether no note has shown yet what has become of a run.
+    func isOpen(_ run: ScheduledRun) -> Bool {
+        state.withLock { $0.missed.isOpen(run) }
+    }
+
+    /// Records that this process makes no further attempt at a run.
+    func close(_ run: ScheduledRun) {
+        state.withLock { $0.admission.close(run) }
+    }
+
+    /// Records that this process has made a run.
+    func settle(_ run: ScheduledRun) {
+        state.withLock { state in
+            state.admission.close(run)
+            state.missed.settle(run)
+        }
+    }
+
+    /// Reads the note, and reports the gaps that it shows.
     ///
-    /// - Parameter lease: The lease that the caller has just got, which is not to blame for a gap.
-    /// - Returns: The time of the store.
     /// - Throws: The errors of the store; `CancellationError`.
-    func readStoreTime(under lease: Lease? = nil) async throws -> Reading {
+    func read() async throws -> Reading {
         let readCount = state.withLock { $0.readCount }
-        let note = try await locks.untilShutdown { [lock] in try await lock.service.store.note(of: lock.name) }
-        let reading = Reading(storeTime: note.storeTime, arrival: JobAlarm(after: .zero, on: locks))
-        if let gap = observe(note, reading, askedAfter: readCount) { metrics?.missed(gap.count) }
-        firstRead.open(())
-        let now = locks.clock.now
-        if let gap = state.withLock({ $0.warnings.next(at: now) }) { await warn(of: gap, under: lease) }
+        var reading = try await readNote()
+        var holder: OwnerID?
+        if guarantee == .atLeastOnce, showsGap(reading.note) {
+            // In this order, a holder that finishes in between has left its mark in the note.
+            holder = await readHolder()?.owner
+            reading = try await readNote()
+        }
+        if let gap = observe(reading, holder: holder, askedAfter: readCount) {
+            warn(of: gap, holder: await readHolder()?.holder)
+        }
         return reading
     }
 
-    private func observe(_ note: LockNote, _ reading: Reading, askedAfter readCount: Int) -> MissedPeriods.Gap? {
-        state.withLock { state in
+    /// Reports the gaps in a note that was read under the lock, before a new mark hides them.
+    func take(_ note: LockNote) {
+        let reading = Reading(note: note, arrival: JobAlarm(after: .zero, on: locks))
+        if let gap = observe(reading, holder: nil, askedAfter: nil) { warn(of: gap, holder: nil) }
+    }
+
+    private func readNote() async throws -> Reading {
+        let note = try await locks.untilShutdown { [lock] in try await lock.service.store.note(of: lock.name) }
+        return Reading(note: note, arrival: JobAlarm(after: .zero, on: locks))
+    }
+
+    /// `nil` also if the store does not tell.
+    private func readHolder() async -> LockStatus.Participant? {
+        let status = try? await locks.untilShutdown { [lock] in try await lock.service.claims(on: lock.name) }
+        return status?.holders.first
+    }
+
+    /// Whether the note shows a missed run, unless a holder of the lock is still making it.
+    private func showsGap(_ note: LockNote) -> Bool {
+        var missed = state.withLock { $0.missed }
+        return !missed.observe(note, holder: nil).isEmpty
+    }
+
+    /// Counts the missed runs, and returns the gap to warn about now.
+    ///
+    /// `readCount` is that from before the request, or `nil` if it is not known.
+    private func observe(_ reading: Reading, holder: OwnerID?, askedAfter readCount: Int?) -> MissedPeriods.Gap? {
+        let now = locks.clock.now
+        let gaps = state.withLock { state -> [MissedPeriods.Gap] in
+            state.admission.observe(reading.storeTime)
             // A reply that a newer one has overtaken would look like a step of the store's clock.
-            if state.readCount != readCount, let last = state.lastRead, note.storeTime < last.storeTime { return nil }
+            if state.readCount != readCount, let last = state.lastRead, reading.storeTime < last.storeTime { return [] }
             state.readCount += 1
             state.lastRead = reading
-            guard let gap = state.missed.observe(note) else { return nil }
-            state.warnings.add(gap)
-            return gap
+            let gaps = state.missed.observe(reading.note, holder: holder)
+            for gap in gaps { state.warnings.add(gap) }
+            return gaps
         }
+        for gap in gaps { metrics?.missed(gap.count) }
+        firstRead.open(())
+        return state.withLock { $0.warnings.next(at: now) }
     }
 
     private var nextSleep: Duration? {
@@ -100,14 +156,11 @@ final class JobWatch: Sendable {
         return alarm.nextSleep
     }
 
-    private func warn(of gap: MissedPeriods.Gap, under lease: Lease?) async {
+    private func warn(of gap: MissedPeriods.Gap, holder: Holder?) {
         var metadata: Logger.Metadata = [
             LockMetadata.name: "\(lock.name)", "lock.period": "\(gap.span)", "lock.count": "\(gap.count)",
         ]
-        if lease == nil {
-            let status = try? await locks.untilShutdown { [lock] in try await lock.service.claims(on: lock.name) }
-            metadata["lock.holder"] = status?.holders.first.map { "\($0.holder)" }
-        }
+        metadata["lock.holder"] = holder.map { "\($0)" }
         locks.configuration.logger.warning("A period of a job has ended without a run", metadata: metadata)
     }
 }

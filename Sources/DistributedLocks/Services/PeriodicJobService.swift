@@ -11,13 +11,16 @@ public import ServiceLifecycle
 /// try await ServiceGroup(services: [locks, report], logger: logger).run()
 /// ```
 ///
-/// The job is due from the start of each period, or from its time of day, until the period ends. The store's clock
-/// decides. The body runs as soon as the job is due and the period has had no run. In between the service sends no
-/// request. A period that ends without a run is logged, and is not made up for. Runs are recorded as by
+/// A run is due from the start of its period, or from its time of day, until the next run is due. The store's clock
+/// decides. The body runs as soon as a run is due and has not happened. In between the service sends no request. A run
+/// that is missed is logged, and is not made up for. Runs are recorded as by
 /// ``DistributedLock/once(per:from:guarantee:timeout:_:)-5kf6a``, so other programs can share the job.
 ///
-/// Compute dates from the body's ``JobPeriod``. If this machine's clock is up to 30 s behind the store's, the service
-/// also waits until it has reached the due time, but for at most half of the rest of the period.
+/// **A first deployment runs the present period at once**, if its time has passed. ``starting(within:)`` prevents that.
+///
+/// Compute dates from the body's ``JobPeriod``, since a late run can begin after its period has ended. If this machine's
+/// clock is up to 30 s behind the store's, the service also waits until it has reached the due time, but for at most
+/// half of the time that the run has left.
 ///
 /// Errors of the body are logged. With ``OnceGuarantee/atLeastOnce`` the body is then retried, and the other processes
 /// wait for the lock during a run, to take over if it fails. Outages of the store are retried with either guarantee.
@@ -26,7 +29,7 @@ public import ServiceLifecycle
 /// counts as success.
 public struct PeriodicJobService: Service {
     private let lock: DistributedLock
-    private let timetable: JobTimetable
+    private var timetable: JobTimetable
     private let marker: OnceMarker
     private let body: JobLoop.Body
 
@@ -44,6 +47,7 @@ public struct PeriodicJobService: Service {
     /// - Throws: ``LockError/invalid(_:)`` for an unknown zone, a time out of range, an hourly job with a time, or a
     ///   lock that is not exclusive; ``LockError/unsupported(store:feature:)`` for a store without
     ///   ``StoreCapabilities/keepsNotes``.
+    @_disfavoredOverload  // A function that fits both forms gets only the lease.
     public init(
         _ lock: DistributedLock,
         each period: CalendarPeriod,
@@ -94,6 +98,7 @@ public struct PeriodicJobService: Service {
     ///   - body: The work, with the period that it counts for. It is cancelled when its lease is lost.
     /// - Throws: ``LockError/invalid(_:)`` for a period out of range, or a lock that is not exclusive;
     ///   ``LockError/unsupported(store:feature:)`` for a store without ``StoreCapabilities/keepsNotes``.
+    @_disfavoredOverload  // The name `init(_:per:from:guarantee:_:)` alone means the form without a period.
     public init(
         _ lock: DistributedLock,
         per period: Duration,
@@ -126,7 +131,33 @@ public struct PeriodicJobService: Service {
         self.lock = lock
         self.timetable = timetable
         self.body = body
-        marker = try OnceMarker(lock, timetable.schedule, guarantee)
+        var marker = try OnceMarker(lock, timetable.schedule, guarantee)
+        marker.scheduledRun = { timetable.run(at: $0) }
+        self.marker = marker
+    }
+
+    /// The same job, whose runs have their first attempt at most `limit` after they are due. A later run is skipped.
+    ///
+    /// ```swift
+    /// let invoices = try PeriodicJobService(locks.lock("invoices"), each: .month, at: TimeOfDay(hour: 3)) { _, period in
+    ///     try await sendInvoices(until: period.start)
+    /// }
+    /// .starting(within: .seconds(6 * 3_600))
+    /// ```
+    ///
+    /// So a deployment in the middle of the month sends no invoices. Choose a limit that outlasts a restart or an outage.
+    ///
+    /// With ``OnceGuarantee/atLeastOnce``, a process that has seen the run due within the limit retries it beyond the
+    /// limit. One that starts later does not, since a failed attempt leaves no mark.
+    ///
+    /// - Throws: ``LockError/invalid(_:)`` for less than a second, within which no run is sure to start.
+    public func starting(within limit: Duration) throws(LockError) -> PeriodicJobService {
+        guard limit >= .seconds(1) else {
+            throw .invalid("a job needs at least 1 s to start, not \(limit.shortText); allow for a restart, too")
+        }
+        var job = self
+        job.timetable.startLimit = limit
+        return job
     }
 
     /// Runs the job whenever it is due. Returns after graceful shutdown or cancellation, and not before, even if the

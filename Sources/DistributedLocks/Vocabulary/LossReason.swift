@@ -28,6 +28,15 @@ public enum LossReason: Hashable, Sendable {
         default: false
         }
     }
+
+    /// Whether the store has said that the claim is gone, at a time that is not known. This process itself ends a lease
+    /// for the other reasons, so the lock has protected all work that ended before.
+    package var isReportedByStore: Bool {
+        switch self {
+        case .revoked, .removed, .sessionEnded, .ended: true
+        case .expired, .denied, .storeFailed, .heldTooLong, .closed: false
+        }
+    }
 }
 
 extension LossReason: CustomStringConvertible {

@@ -41,6 +41,44 @@ import Testing
         #expect(try await tool.run(job + ["b", "--"] + slot).output == " \n")
     }
 
+    /// The first period to begin from `time` on, among lengths that have the whole margin of 30 s. Periods are counted
+    /// from 1970, so some of so many lengths begin within a second or two.
+    private static func nextPeriod(from time: Int) throws -> (start: Int, seconds: Int) {
+        let periods = (3_000..<100_000).map { seconds in (start: (time / seconds + 1) * seconds, seconds: seconds) }
+        return try #require(periods.min { $0.start < $1.start })
+    }
+
+    @Test(arguments: [TestedStore.folder, .redis])
+    func `A start shortly before its period waits for it, also with --no-wait`(_ store: TestedStore) async throws {
+        try await store.with { tool in
+            let period = try Self.nextPeriod(from: Int(Date().timeIntervalSince1970) + 2)
+            let options = ["--once-per", "\(period.seconds)s", "--no-wait"]
+            let finished = try await tool.run(["run"] + options + ["x", "--", "date", "+%s"])
+            let began = try #require(Int(finished.output.dropLast()), "\(finished)")
+            #expect(began >= period.start)
+        }
+    }
+
+    @Test func `A job says that its enclosing dlock makes it skip or wait forever, also with --quiet`() async throws {
+        let job = "dlock run --quiet --slot v1 x --"
+        let skipped = try await tool.shell("\(job) \(job) echo ran")
+        #expect(skipped.exitCode == 0 && skipped.output == "")
+        #expect(skipped.errors.contains("skipped, since an enclosing dlock holds its lock"), "\(skipped)")
+        // This skip is due to the finished run, and not to the enclosing lock.
+        #expect(try await tool.shell("dlock run x -- \(job) echo ran").errors == "")
+        let waiting = try tool.startShell("exec dlock run --quiet y -- dlock run --quiet y -- true")
+        try await waiting.waitForErrors("an enclosing dlock holds \"y\"")
+        waiting.signal(SIGTERM)
+        _ = try await waiting.finished()
+    }
+
+    @Test func `A slot that displaces one of the last hour causes a warning`() async throws {
+        let remembered = try await tool.shell("for n in $(seq 13); do dlock run --slot $n x -- true; done")
+        #expect(remembered.exitCode == 0 && remembered.errors == "")
+        let displacing = try await tool.run("run", "--slot", "14", "x", "--", "echo", "ran")
+        #expect(displacing.output == "ran\n" && displacing.errors.contains("no idempotency keys"), "\(displacing)")
+    }
+
     @Test func `A named slot has its run; the next one has another`() async throws {
         for (slot, output) in [("2026-11-26", "ran\n"), ("2026-11-26", ""), ("2026-11-27", "ran\n")] {
             #expect(try await tool.run("run", "--slot", slot, "nightly", "--", "echo", "ran").output == output)

@@ -43,6 +43,26 @@ import Testing
         }
     }
 
+    /// The lease has to run out, but not before the outage on a busy machine.
+    @Test(arguments: TestedStore.servers)
+    func `A finished job keeps its exit code if the store then stays away for the whole lease`(_ store: TestedStore)
+        async throws
+    {
+        try await store.withServer(ServerNeeds()) { target in
+            try await FaultProxy<ProxiedBytes>.with(ports: [target.port]) { proxy in
+                let tool = try target.tool(ClientOptions(hosts: proxy.address, lease: .seconds(10)))
+                let words = ["run", "--ttl", "10s", "--slot", "a", "x", "--", "sh", "-c", "echo up; read line; exit 3"]
+                let job = try tool.start(words)
+                try await job.waitForOutput("up")
+                proxy.beginOutage()
+                job.send()
+                let finished = try await job.finished()
+                #expect(finished.exitCode == 3, "\(finished)")
+                #expect(finished.errors.contains("the end of the run of \"x\" may not be recorded"), "\(finished)")
+            }
+        }
+    }
+
     @Test func `The reason for ending a command does not wait for the release`() async throws {
         try await with(.redis) { _, proxied, proxy in
             let job = try await proxied.hold("x", "--ttl", "5m", "--hold-at-most", "15s")

@@ -38,6 +38,13 @@ import Testing
                 run { $0.end = OnceRun.End(time: began, code: 0) },
                 "\"db\" has already run for v42, by web-3 (pid 8123) at \(began.localText); exit code 0 after 0 s", 9
             ),
+            (
+                run { $0.isOfFormerSchedule = true },
+                """
+                "db" has already run for v42, by web-3 (pid 8123) at \(began.localText); the schedule has changed, \
+                and that run counts for this period too; to run anyway, add --rerun
+                """, 9
+            ),
             (run { $0.holder = Holder() }, "\"db\" has already run for v42 at \(began.localText)", 9),
             (
                 run { $0.end = OnceRun.End(time: began, code: 256) },

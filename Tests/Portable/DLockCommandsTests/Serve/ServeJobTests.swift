@@ -104,6 +104,88 @@ struct ServeJobTests {
         await scene.session.close()
     }
 
+    /// The fields of a daily job whose next period begins in 25 s.
+    private func earlyJob(in scene: ServeScene, timeout: Int?) -> String {
+        let start = scene.clock.wallClock.now.microseconds / 1_000_000 + 25
+        return #""per_seconds":86400,"from_seconds":\#(start),"timeout_seconds":\#(timeout?.description ?? "null")"#
+    }
+
+    @Test func `A job waits for its period whatever its timeout, and the owner is told how long`() async throws {
+        let scene = ServeScene()
+        scene.once(1, earlyJob(in: scene, timeout: 1))
+        await scene.clock.advance(by: .seconds(24))
+        #expect(scene.lastLine(of: 1) == #"{"event":"waiting","id":1,"seconds":25.0}\#n"#)
+        #expect(try await scene.holders(of: "job").isEmpty)
+        await scene.clock.advance(by: .seconds(1))
+        #expect(scene.story(of: 1) == ["waiting", "held"])
+        await scene.session.close()
+    }
+
+    @Test func `A job that is withdrawn while it waits for its period leaves no mark`() async throws {
+        let scene = ServeScene()
+        scene.once(1, earlyJob(in: scene, timeout: 0))
+        #expect(await scene.reaches("waiting", for: 1))
+        scene.release(1, .notStarted)
+        #expect(await scene.reaches("waiting", "ended", for: 1))
+        #expect(scene.store.callCount(of: .writeNote) == 0)
+        await scene.session.close()
+    }
+
+    /// The clients of 0.6.0 give up 15 s after their timeout, or 60 s after a try.
+    @Test(arguments: [(nil, true), (0, true), (1, false), (11, false), (12, true)] as [(Int?, Bool)])
+    func `An older client waits for the period only if it outlasts the wait`(_ timeout: Int?, _ waits: Bool)
+        async throws
+    {
+        let scene = ServeScene(ownerHandlesWaiting: false)
+        scene.once(1, earlyJob(in: scene, timeout: timeout))
+        await scene.clock.advance(by: .seconds(24))
+        #expect(scene.story(of: 1) == (waits ? [] : ["held"]))
+        #expect(scene.warnings.map { $0.contains("upgrade the client") } == (waits ? [] : [true]))
+        await scene.clock.advance(by: .seconds(1))
+        #expect(scene.story(of: 1) == ["held"])
+        await scene.session.close()
+    }
+
+    @Test func `An older client gets its answer in time if the lock is busy after the wait`() async throws {
+        let scene = ServeScene(ownerHandlesWaiting: false)
+        let holder = try await scene.rival.lock("job").acquire()
+        scene.once(1, earlyJob(in: scene, timeout: 20))
+        await scene.clock.advance(by: .seconds(32))
+        #expect(scene.story(of: 1) == [])
+        await scene.clock.advance(by: .seconds(2))
+        #expect(scene.story(of: 1) == ["timed_out"])
+        await holder.release()
+        await scene.session.close()
+    }
+
+    @Test func `A finished job is not lost because the store then does not answer`() async throws {
+        let scene = ServeScene()
+        scene.once(1, #""slot":"v1""#)
+        scene.once(2, Self.atLeastOnce, name: "other")
+        for id: Int64 in [1, 2] { #expect(await scene.reaches("held", for: id)) }
+        scene.store.cutOff()
+        for id: Int64 in [1, 2] { scene.release(id, .succeeded) }
+        await scene.clock.advance(by: .seconds(45))
+        #expect(scene.story(of: 1) == ["held", "ended"])
+        #expect(scene.story(of: 2) == ["held", "not_recorded"])
+        #expect(scene.warnings.map { $0.contains("\"job\" may not be recorded") } == [true])
+        scene.store.reconnect()
+        await scene.session.close()
+    }
+
+    @Test func `A finished job is lost if the store says that its lock is gone`() async throws {
+        let scene = ServeScene()
+        scene.once(1, #""slot":"v1""#)
+        #expect(await scene.reaches("held", for: 1))
+        try scene.store.inject(.stalledRequest, into: .writeNote)
+        scene.release(1, .succeeded)
+        #expect(await scene.clock.settle { scene.store.stalledCount == 1 })
+        _ = try await scene.rival.forceRelease("job")
+        scene.store.resume()
+        #expect(await scene.reaches("held", "lost", for: 1))
+        await scene.session.close()
+    }
+
     @Test(arguments: [#""each":"day","zone":"Berlin""#, #""per_seconds":0"#, #""slot":"a\nb""#])
     func `A bad zone, period or slot is refused before the store is asked`(_ fields: String) async throws {
         let scene = ServeScene()

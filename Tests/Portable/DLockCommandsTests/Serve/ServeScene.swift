@@ -26,7 +26,12 @@ final class ServeScene: Sendable {
     private let log = Log()
 
     /// `limit` is the most open requests, and `tokenOffset` is added to the store's fencing tokens.
-    init(lifetime: StoreCapabilities.Lifetime = ServeScene.expiring, limit: Int = 100, tokenOffset: UInt64 = 0) {
+    init(
+        lifetime: StoreCapabilities.Lifetime = ServeScene.expiring,
+        limit: Int = 100,
+        tokenOffset: UInt64 = 0,
+        ownerHandlesWaiting: Bool = true
+    ) {
         let memory = MemoryStore(clock: clock.leaseClock, lifetime: lifetime)
         store = FaultyStore(memory)
         var configuration = LockConfiguration()
@@ -38,7 +43,13 @@ final class ServeScene: Sendable {
         let logger = Logger(label: "test") { [log] _ in
             ConsoleLogHandler(write: { text in log.warnings.withLock { $0.append(text) } })
         }
-        session = ServeSession(service, store: store, limit: limit, logger: logger) { [log] event in
+        session = ServeSession(
+            service,
+            store: store,
+            limit: limit,
+            ownerHandlesWaiting: ownerHandlesWaiting,
+            logger: logger
+        ) { [log] event in
             log.events.withLock { $0.append(event) }
         }
     }
@@ -91,6 +102,7 @@ final class ServeScene: Sendable {
     func story(of id: Int64?) -> [String] {
         events.filter { $0.id == id }.compactMap { event in
             switch event {
+            case .waiting: "waiting"
             case .held: "held"
             case .lost(_, let failure): "lost \(failure.reason ?? "")"
             case .released: "released"

@@ -86,7 +86,7 @@ import Testing
     @Test func `Work runs once in its period`() async throws {
         try await locks.lock("report").once(each: .day) { _ in try await sendReport() }
         try await locks.lock("invoices").once(each: .month, zone: "Europe/Berlin") { _, period in
-            print("billing up to \(period.start)")
+            print("billing up to \(period.day).\(period.month).\(period.year)")
         }
         let result = try await locks.lock("nightly").once(per: .seconds(86_400)) { _ in try await runNightlyJob() }
         switch result {
@@ -164,6 +164,7 @@ import Testing
         let invoices = try PeriodicJobService(lock, each: .month, at: time, zone: "Europe/Berlin") { _, period in
             try await sendInvoices(until: period.start)
         }
+        .starting(within: .seconds(12 * 3_600))
         let logger = Logger(label: "server")
         let consumer = try LeaderService(eachTermOf: locks.election("consumer")) { _ in
             ServiceGroup(services: [QueueConsumer()], logger: logger)

@@ -4,8 +4,8 @@ import Testing
 @testable import DistributedLocks
 
 /// A job that runs once in each period leaves a mark: a stored record of its run. After a deployment with another time
-/// zone or period start, the job must neither repeat that run nor skip the next one. So a mark counts for a new period
-/// if the two periods overlap by more than half, and their lengths differ by at most an eighth.
+/// zone or period start, that run can count for a period of the new schedule. These are the limits of that rule for
+/// `once`. `ScheduleChangeTests` checks what it achieves.
 @Suite struct JobPeriodTests {
     private static func hours(_ hours: Int64) -> UnixTime { UnixTime(microseconds: hours * 3_600_000_000) }
 
@@ -17,8 +17,13 @@ import Testing
         return note
     }
 
-    private static func isDue(_ schedule: OnceSchedule, after mark: OnceNote, at time: UnixTime) -> Bool {
-        schedule.decide(LockNote(bytes: mark.bytes, storeTime: time)) == .due(schedule.slot(at: time))
+    private static func isDue(
+        _ schedule: OnceSchedule,
+        after mark: OnceNote,
+        at time: UnixTime,
+        _ guarantee: OnceGuarantee = .atMostOnce
+    ) -> Bool {
+        schedule.decide(LockNote(bytes: mark.bytes, storeTime: time), guarantee) == .due(schedule.slot(at: time))
     }
 
     @Test(arguments: [
@@ -87,10 +92,56 @@ import Testing
         #expect(Self.isDue(changed, after: mark, at: Self.hours(15)) == isDue)
     }
 
-    @Test func `A run late in its day does not use up the next day of another zone`() throws {
+    @Test(arguments: [OnceGuarantee.atMostOnce, .atLeastOnce])
+    func `A run that began in the present day of another zone counts for it`(_ guarantee: OnceGuarantee) throws {
         var mark = try Self.mark(of: OnceSchedule(each: .day, zone: "UTC"), around: Self.hours(1))
         mark.run.began = Self.hours(23)
-        #expect(Self.isDue(try OnceSchedule(each: .day, zone: "Asia/Tokyo"), after: mark, at: Self.hours(30)))
+        let tokyo = try OnceSchedule(each: .day, zone: "Asia/Tokyo")
+        #expect(!Self.isDue(tokyo, after: mark, at: Self.hours(38), guarantee))
+        #expect(Self.isDue(tokyo, after: mark, at: Self.hours(39), guarantee))
+    }
+
+    @Test func `An at-most-once job waits half a period after a run that its new period hardly overlaps`() throws {
+        var mark = try Self.mark(of: OnceSchedule(each: .day, zone: "UTC"), around: Self.hours(1))
+        mark.run.began = Self.hours(14)
+        let tokyo = try OnceSchedule(each: .day, zone: "Asia/Tokyo")
+        #expect(!Self.isDue(tokyo, after: mark, at: Self.hours(25)))
+        #expect(Self.isDue(tokyo, after: mark, at: Self.hours(26)))
+        #expect(Self.isDue(tokyo, after: mark, at: Self.hours(15), .atLeastOnce))
+    }
+
+    @Test(arguments: [CalendarPeriod.day, .week])
+    func `A run after the end of its day uses up no period in which it began`(_ each: CalendarPeriod) throws {
+        // 4 January 1970 was a Sunday.
+        var mark = try Self.mark(of: OnceSchedule(each: .day, zone: "UTC"), around: Self.hours(3 * 24))
+        mark.run.began = Self.hours(4 * 24 + 1)
+        #expect(Self.isDue(try OnceSchedule(each: each, zone: "UTC"), after: mark, at: Self.hours(4 * 24 + 2)))
+    }
+
+    @Test(
+        arguments: [
+            (CalendarPeriod.month, "Europe/Berlin", "2027-06-15T12:00:00Z", [2_027, 6, 1]),
+            (.week, "Pacific/Auckland", "2027-01-01T00:00:00Z", [2_026, 12, 28]),
+            (.day, "America/Los_Angeles", "2028-03-01T03:00:00Z", [2_028, 2, 29]),
+            (.hour, "Asia/Tokyo", "2026-12-31T15:30:00Z", [2_027, 1, 1]),
+            // Daylight saving time skips this midnight.
+            (.day, "America/Havana", "2024-03-10T18:00:00Z", [2_024, 3, 10]),
+        ] as [(CalendarPeriod, String, String, [Int])]
+    )
+    func `A body is told the local date of its period`(
+        _ each: CalendarPeriod,
+        _ zone: String,
+        _ now: String,
+        _ date: [Int]
+    ) async throws {
+        let lock = try JobServerScene(at: now).server().lock
+        let periods = Recorder<JobPeriod>()
+        try await lock.once(each: each, zone: zone) { _, period in periods.add(period) }
+        let told = try #require(periods.all.first)
+        #expect([told.year, told.month, told.day] == date)
+        let described = try JobPeriod(start: told.start, end: told.end, zone: zone)
+        #expect([described.year, described.month, described.day] == date)
+        #expect(Set([told, JobPeriod(start: told.start, end: told.end)]).count == 1)
     }
 
     /// `once` counts a start just before a period for that period. A `PeriodicJobService` is never early, and has no
@@ -129,6 +180,7 @@ import Testing
         try await lock.once(each: .month, zone: "America/New_York", guarantee: guarantee) { _ in runs.add("again") }
         clock.jump(by: .seconds(17 * 86_400))
         try await lock.once(each: .month, zone: "America/New_York", guarantee: guarantee) { _ in runs.add("July") }
-        #expect(runs.all == ["June", "July"])
+        // The second start could also be that of a monthly cron job, whose at-least-once run must not be lost.
+        #expect(runs.all == (guarantee == .atMostOnce ? ["June", "July"] : ["June", "again", "July"]))
     }
 }

@@ -128,7 +128,7 @@ import Testing
             let bytes = try [UInt8](Data(contentsOf: folder.appendingPathComponent("\(name).note")))
             let run = try #require(OnceNote(bytes)?.run)
             #expect(run.slot == slot && run.holder.host == "vm" && run.end == nil && run.hasSucceeded)
-            #expect(schedule.decide(LockNote(bytes: bytes, storeTime: run.began)) == .marked(run))
+            #expect(schedule.decide(LockNote(bytes: bytes, storeTime: run.began), .atMostOnce) == .marked(run))
             // The note of the next run still lists that slot.
             let next = OnceNote(Self.run(.named("other"), began: run.began.microseconds), after: OnceNote(bytes))
             #expect(next.earlierRun(in: slot)?.hasSucceeded == true)

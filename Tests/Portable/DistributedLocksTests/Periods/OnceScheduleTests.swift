@@ -72,7 +72,7 @@ import Testing
     func `A period is done if the last run was in it, or in a later one`(_ last: OnceSlot, _ isDone: Bool) throws {
         let schedule = try OnceSchedule(every: .seconds(60), from: UnixTime(microseconds: 0))
         let run = Self.run(last)
-        let decision = schedule.decide(Self.note(run, at: 61_000_000))
+        let decision = schedule.decide(Self.note(run, at: 61_000_000), .atMostOnce)
         #expect(decision == (isDone ? .marked(run) : .due(.period(UnixTime(microseconds: 60_000_000)))))
     }
 
@@ -81,20 +81,22 @@ import Testing
         let schedule = try OnceSchedule(every: .seconds(3_600))
         for (lead, isFar) in [(Self.day, false), (Self.day + 1, true)] {
             let run = Self.run(schedule.slot(at: UnixTime(microseconds: 5 + lead)), began: 5 + lead)
-            #expect(schedule.decide(Self.note(run, at: 5)) == (isFar ? .unclear(.ahead(run)) : .marked(run)))
+            #expect(
+                schedule.decide(Self.note(run, at: 5), .atMostOnce) == (isFar ? .unclear(.ahead(run)) : .marked(run))
+            )
             // Nor does a later note.
             let next = OnceNote(Self.run(.named("a"), began: 5), after: OnceNote(run, after: nil))
             #expect((next.earlierRun(in: run.slot) == nil) == isFar)
         }
         let named = Self.run(.named("a"), began: 9 * Self.day)
-        #expect(try OnceSchedule(named: "a").decide(Self.note(named, at: 5)) == .marked(named))
+        #expect(try OnceSchedule(named: "a").decide(Self.note(named, at: 5), .atMostOnce) == .marked(named))
     }
 
     /// Its slot is that of the day before, since the version before knows no early start.
     @Test func `A run that began a moment early counts for the period after it, whatever version began it`() throws {
         let schedule = try OnceSchedule(every: .seconds(86_400))
         let run = Self.run(.period(UnixTime(microseconds: 0)), began: Self.day - 1)
-        #expect(schedule.decide(Self.note(run, at: Self.day + 1)) == .marked(run))
+        #expect(schedule.decide(Self.note(run, at: Self.day + 1), .atMostOnce) == .marked(run))
     }
 
     @Test(arguments: [1, 3_600, 86_400, 40_000])
@@ -103,9 +105,9 @@ import Testing
         let schedule = try OnceSchedule(every: length, from: UnixTime(microseconds: 0))
         let before = try OnceSchedule(every: .seconds(7_200), from: UnixTime(microseconds: 0))
         let run = OnceRun(slot: before.slot(at: now), began: now, holder: Holder())
-        #expect(schedule.decide(Self.note(run, at: now.microseconds)) == .marked(run))
+        #expect(schedule.decide(Self.note(run, at: now.microseconds), .atMostOnce) == .marked(run))
         let later = UnixTime(microseconds: now.microseconds + Int64(seconds) * 1_000_000)
-        guard case .due = schedule.decide(Self.note(run, at: later.microseconds)) else {
+        guard case .due = schedule.decide(Self.note(run, at: later.microseconds), .atMostOnce) else {
             Issue.record("the next period has had no run")
             return
         }
@@ -120,7 +122,7 @@ import Testing
     func `A named slot is done if the last run has the same name, byte by byte`(_ last: OnceSlot, _ isDone: Bool) throws
     {
         let schedule = try OnceSchedule(named: "caf\u{E9}")
-        let decision = schedule.decide(Self.note(Self.run(last), at: 0))
+        let decision = schedule.decide(Self.note(Self.run(last), at: 0), .atMostOnce)
         if case .marked = decision { #expect(isDone) } else { #expect(!isDone) }
     }
 
@@ -134,8 +136,8 @@ import Testing
         let schedule = try OnceSchedule(named: "a")
         let note = LockNote(bytes: Array(text.utf8), storeTime: UnixTime(microseconds: 0))
         let isNewer = ["dlock-once 2", "dlock-once 10"].contains { text.hasPrefix($0) }
-        #expect(schedule.decide(note) == .unclear(isNewer ? .newer : .foreign))
-        #expect(schedule.decide(LockNote(bytes: [], storeTime: note.storeTime)) == .due(.named("a")))
-        #expect(schedule.decide(LockNote(bytes: [0xFF], storeTime: note.storeTime)) == .unclear(.foreign))
+        #expect(schedule.decide(note, .atMostOnce) == .unclear(isNewer ? .newer : .foreign))
+        #expect(schedule.decide(LockNote(bytes: [], storeTime: note.storeTime), .atMostOnce) == .due(.named("a")))
+        #expect(schedule.decide(LockNote(bytes: [0xFF], storeTime: note.storeTime), .atMostOnce) == .unclear(.foreign))
     }
 }

@@ -221,15 +221,17 @@ import Testing
     }
 
     @Test func `Machines whose clocks start a job a moment early and late have one run each day`() async throws {
-        var runs = 0
+        let starts = Recorder<UnixTime>()
         await scene.clock.advance(by: .seconds(86_400) - .milliseconds(350))
         for _ in 0..<4 {
-            for (client, pause) in zip(clients, [.milliseconds(700), .seconds(86_400) - .milliseconds(700)]) {
-                if case .ran = try await client.lock.once(per: .seconds(86_400), { _ in }) { runs += 1 }
-                await scene.clock.advance(by: pause)
-            }
+            let lock = try clients[0].lock
+            let early = Task { try await lock.once(per: .seconds(86_400)) { _ in starts.add(scene.now) } }
+            await scene.clock.advance(by: .milliseconds(700))
+            _ = try await early.value
+            try await clients[1].lock.once(per: .seconds(86_400)) { _ in starts.add(scene.now) }
+            await scene.clock.advance(by: .seconds(86_400) - .milliseconds(700))
         }
-        #expect(runs == 4)
+        #expect(starts.all == (1...4).map { time($0 * 86_400) })
     }
 
     @Test func `A run while the clock was years ahead is pointed out, and can be forgotten`() async throws {

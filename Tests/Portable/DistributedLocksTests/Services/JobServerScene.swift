@@ -19,6 +19,12 @@ struct JobServerScene: Sendable {
 
         var warnings: [InMemoryLogHandler.Entry] { logs.entries.filter { $0.level >= .warning } }
 
+        /// The periods of the warnings about missed runs, each as `START/END`.
+        var missedPeriods: [String] {
+            let gaps = warnings.filter { $0.message == "A period of a job has ended without a run" }
+            return gaps.compactMap { $0.metadata["lock.period"]?.description }
+        }
+
         func count(of label: String, _ dimensions: [(String, String)] = []) throws -> Int64 {
             try metrics.expectCounter(label, [("store", line.label)] + dimensions).totalValue
         }
@@ -29,7 +35,11 @@ struct JobServerScene: Sendable {
     private let hosts = Recorder<String>()
 
     init(at date: String = "2027-06-01T00:00:00Z") throws {
-        clock = ManualClock(startingAt: try UnixTime(iso8601: date))
+        self.init(at: try UnixTime(iso8601: date))
+    }
+
+    init(at time: UnixTime) {
+        clock = ManualClock(startingAt: time)
         store = MemoryStore(clock: clock.leaseClock)
     }
 
@@ -39,8 +49,8 @@ struct JobServerScene: Sendable {
     /// The seconds since the scene began.
     var elapsed: Int64 { clock.now.offset.components.seconds }
 
-    /// A server whose wall clock is `lag` seconds behind the store's.
-    func server(_ host: String = "web-1", lag: Int64 = 0) -> Server {
+    /// A server whose wall clock is `lag` seconds behind the store's, and which runs inside `enclosingHolds`.
+    func server(_ host: String = "web-1", lag: Int64 = 0, inside enclosingHolds: [OuterHold] = []) -> Server {
         let line = FaultyStore(store)
         let logs = InMemoryLogHandler()
         let metrics = TestMetrics()
@@ -50,6 +60,7 @@ struct JobServerScene: Sendable {
             configuration.random = RandomSource(SeededGenerator(seed: UInt64(hosts.count)))
             configuration.holder = Holder(host: host)
             configuration.metricsFactory = metrics
+            configuration.enclosingHolds = enclosingHolds
             configuration.wallClock = wallClock(lag: lag)
         }
         return Server(line: line, locks: LockService(line, configuration: configuration), logs: logs, metrics: metrics)
@@ -60,7 +71,10 @@ struct JobServerScene: Sendable {
     }
 
     func advance(to date: String) async throws {
-        let time = try UnixTime(iso8601: date)
+        try await advance(to: UnixTime(iso8601: date))
+    }
+
+    func advance(to time: UnixTime) async throws {
         await clock.advance(by: try #require(time.age(of: now)))
     }
 

@@ -5,8 +5,6 @@ import Testing
 
 /// The period that a ``PeriodicJobService`` tells its body, its time of day, and its wait for the local clock.
 @Suite struct JobTimeTests {
-    private struct Failure: Error {}
-
     /// When the bodies began, by the store's clock.
     private let starts = Recorder<UnixTime>()
     private let periods = Recorder<JobPeriod>()
@@ -15,17 +13,12 @@ import Testing
 
     private func startInBerlin(
         at time: TimeOfDay,
-        in scene: JobServerScene,
-        _ guarantee: OnceGuarantee = .atMostOnce,
-        _ work: @escaping @Sendable () async throws -> Void = {}
+        in scene: JobServerScene
     ) async throws -> RunningService {
         let lock = try scene.server().lock
-        let job = try PeriodicJobService(lock, each: .day, at: time, zone: "Europe/Berlin", guarantee: guarantee) {
-            _,
-            period in
+        let job = try PeriodicJobService(lock, each: .day, at: time, zone: "Europe/Berlin") { _, period in
             starts.add(scene.now)
             periods.add(period)
-            try await work()
         }
         return try await scene.start(job)
     }
@@ -71,20 +64,6 @@ import Testing
         try await scene.advance(to: "2027-06-02T12:00:00+02:00")
         #expect(starts.all == (try times("2027-06-02T03:00:00+02:00")))
         #expect(await job.shutDown() == .returned)
-    }
-
-    @Test func `A standby that gets the lock after midnight waits for the time of the new day`() async throws {
-        let scene = try JobServerScene(at: "2027-06-01T23:00:00+02:00")
-        let work: @Sendable () async throws -> Void = {
-            guard starts.count == 1 else { return }
-            try await scene.clock.sleep(for: .seconds(7_200))
-            throw Failure()
-        }
-        let runner = try await startInBerlin(at: TimeOfDay(hour: 3), in: scene, .atLeastOnce, work)
-        let standby = try await startInBerlin(at: TimeOfDay(hour: 3), in: scene, .atLeastOnce, work)
-        try await scene.advance(to: "2027-06-02T12:00:00+02:00")
-        #expect(starts.all == (try times("2027-06-01T23:00:00+02:00", "2027-06-02T03:00:00+02:00")))
-        for job in [runner, standby] { #expect(await job.shutDown() == .returned) }
     }
 
     // MARK: The local clock

@@ -118,12 +118,20 @@ import Testing
         #expect(await job.shutDown() == .returned)
     }
 
-    @Test func `A job does not repeat a period that another program has run early`() async throws {
+    /// `once` of 0.6.0 and earlier does not wait for the period that it counts for.
+    @Test func `A job does not repeat a period that an older program has run early`() async throws {
         let job = try await start()
         await clock.advance(by: .seconds(298))
-        try await clients[1].lock.once(per: .seconds(300)) { _ in starts.add(clock.now.offset.components.seconds) }
+        let period = try #require(try OnceSchedule(every: .seconds(300)).period(at: scene.now))
+        try await clients[1].lock.withLock { lease in
+            var mark = OnceNote(OnceRun(slot: .period(period.start), began: scene.now, holder: Holder()), after: nil)
+            mark.periodEnd = period.end
+            let claim = lease.record.claim
+            let isWritten = try await clients[1].line.writeNote(mark.bytes, under: claim, keptFor: .seconds(600))
+            #expect(isWritten)
+        }
         await clock.advance(by: .seconds(303))
-        #expect(starts.all == [0, 298, 600])
+        #expect(starts.all == [0, 600])
         #expect(await job.shutDown() == .returned)
     }
 

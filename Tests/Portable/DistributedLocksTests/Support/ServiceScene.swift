@@ -103,6 +103,7 @@ extension LockConfiguration {
         var configuration = LockConfiguration()
         configuration.random = RandomSource(SeededGenerator(seed: 1))
         configuration.holder = Holder(host: "web-3", processID: 8_123)
+        configuration.givenWarnings = GivenWarnings()
         configuration.wallClock = WallClock { UnixTime(microseconds: 1_700_000_000_000_000) }
         configuration.logger = Logger(label: "test") { _ in
             var handler = logs

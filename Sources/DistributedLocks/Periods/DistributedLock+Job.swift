@@ -1,0 +1,85 @@
+// The steps of a job, which is work that runs once in a slot: the wait for its turn, and its body between the marks.
+
+extension DistributedLock {
+    /// The outcome of the wait of a job that needs only this lock.
+    package enum JobTurn: Sendable {
+        /// The slot needs a run. The lease is not handed out yet.
+        case due(OnceMarker.DueRun, Lease)
+        /// The slot has this run, and the lock is not held.
+        case done(OnceRun)
+    }
+
+    /// Waits for the period and acquires the lock, unless the slot has its run. Warns of a skip that is not as meant.
+    package func awaitTurn(
+        _ marker: OnceMarker,
+        timeout: Duration?,
+        options: OnceMarker.WaitOptions = OnceMarker.WaitOptions(),
+        onQueued: (@Sendable (Contention) -> Void)? = nil
+    ) async throws -> JobTurn {
+        let turn: OnceMarker.Turn
+        do {
+            turn = try await marker.awaitTurn(options) { waited in
+                let limit = service.waitLimit(timeout: timeout.map { $0 - waited })
+                // `holdAtLeast` applies only to work, so the lease is handed out when the work begins.
+                let lease = try await service.acquire(self, waitLimit: limit, onQueued: onQueued, isHandedOut: false)
+                return LeaseGroup(leases: [lease])
+            }
+        } catch let error as LockError where error.isConflict {
+            await service.warnIfEnclosed(self, .skippedForEnclosingHold(name))
+            throw error
+        }
+        switch turn {
+        case .due(let due, let held):
+            return .due(due, held.leases[0])
+        case .done(let run, let held):
+            await held?.release()
+            if run.isOfFormerSchedule { service.warnOnce(.skippedForFormerSchedule(name)) }
+            if run.isUnderWay { await service.warnIfEnclosed(self, .skippedForEnclosingHold(name)) }
+            return .done(run)
+        }
+    }
+
+    /// Runs `body`, and records the run. Releases the lease in every case.
+    func run<Value: Sendable>(
+        _ due: OnceMarker.DueRun,
+        _ marker: OnceMarker,
+        under lease: Lease,
+        body: sending @escaping @concurrent (Lease, OnceMarker.DueRun) async throws -> Value
+    ) async throws -> Value {
+        // Has the result of a body that has returned under a valid lease.
+        let finished = Latch<Value>()
+        do {
+            return try await ScopedHold(lease, form: .job).run { lease in
+                try await marker.beginOrTakeBack(due, lease)
+                let value: Value
+                do {
+                    value = try await body(lease, due)
+                } catch {
+                    _ = try? await marker.end(due, code: 1, lease)
+                    throw error
+                }
+                let wasValid = lease.state.isValid
+                try await marker.end(due, code: 0, lease)
+                if wasValid { finished.open(value) }
+                return value
+            }
+        } catch LockError.lost(let name, let reason) {
+            // The lease can run out while the store does not take the mark. That has not harmed the finished work.
+            guard !reason.isReportedByStore, let value = finished.current else { throw LockError.lost(name, reason) }
+            return value
+        }
+    }
+}
+
+extension OnceMarker {
+    /// Marks the slot if the work runs at most once, and hands out the lease.
+    fileprivate func beginOrTakeBack(_ due: DueRun, _ lease: Lease) async throws {
+        do {
+            try await begin(due, lease)
+            if let loss = lease.handOut() { throw loss }
+        } catch {
+            try? await takeBack(due, lease)
+            throw error
+        }
+    }
+}

@@ -1,0 +1,119 @@
+// Waits until a job may begin: for its period, and for its lock.
+//
+// A start shortly before a period counts for that period, since the clocks of machines differ. Its work must not begin
+// while the previous period is still open, so it waits. It does so without the lock and before the mark, which leaves
+// the period to another client if this one ends meanwhile.
+
+extension OnceMarker {
+    /// The outcome of the wait.
+    package enum Turn: Sendable {
+        /// The slot needs a run, and its locks are held. They are not handed out yet.
+        case due(DueRun, LeaseGroup)
+        /// The slot has this run. The caller releases the locks, if they were needed to find that out.
+        case done(OnceRun, LeaseGroup?)
+    }
+
+    /// How a caller waits.
+    package struct WaitOptions: Sendable {
+        /// Whether to wait for the end of a run that is under way.
+        package var waitsForEnd = false
+        /// For a caller that gives up if the answer comes too long after its timeout.
+        package var answerLimit: PeriodWait.AnswerLimit?
+        /// Called before each wait for a period, with its length.
+        package var onPeriodWait: @Sendable (Duration) -> Void = { _ in }
+
+        package init() {}
+    }
+
+    /// Waits for the period and acquires the locks, unless the slot has its run.
+    ///
+    /// - Parameters:
+    ///   - options: How to wait.
+    ///   - acquire: Acquires the locks. It gets the part of the caller's timeout that has been used up.
+    /// - Returns: The outcome.
+    /// - Throws: The errors of `acquire` and of the store. No lock is held then.
+    package func awaitTurn(
+        _ options: WaitOptions,
+        acquire: @escaping @Sendable (_ waited: Duration) async throws -> LeaseGroup
+    ) async throws -> Turn {
+        let clock = lock.service.clock
+        var periodWait = PeriodWait(limit: options.answerLimit, at: clock.now)
+        while true {
+            // The usual case, in which the slot is done, needs no lock.
+            let finding = try await lookWithoutLock()
+            if case .done(let run) = finding, !(run.isUnderWay && options.waitsForEnd) {
+                lock.service.keeper.storeAccepted()
+                return .done(run, nil)
+            }
+            if case .due(let due) = finding, let time = periodWait.pause(lead: due.lead, at: clock.now) {
+                try await pause(for: time, options)
+                continue
+            }
+
+            let asked = clock.now
+            let waited = periodWait.usedTimeout(at: asked)
+            let leases: LeaseGroup
+            switch try await wait(options, for: { try await acquire(waited) }) {
+            case .granted(let granted): leases = granted
+            case .obsolete(let run): return .done(run, nil)
+            }
+            periodWait.addLockWait(asked.duration(to: clock.now))
+
+            // The previous holder may just have run the job, and the wait may have reached the end of a period.
+            switch try await look(underOrRelease: leases) {
+            case .done(let run):
+                return .done(run, leases)
+            case .due(let due):
+                guard let time = periodWait.pause(lead: due.lead, at: clock.now) else { return .due(due, leases) }
+                await leases.release()
+                try await pause(for: time, options)
+            }
+        }
+    }
+
+    /// Waits for the locks. Work that runs at most once leaves the queue when another client has begun its slot.
+    private func wait(
+        _ options: WaitOptions,
+        for acquire: @escaping @Sendable () async throws -> LeaseGroup
+    ) async throws -> CheckedWait<OnceRun> {
+        guard guarantee == .atMostOnce, !repeats, !options.waitsForEnd else { return .granted(try await acquire()) }
+        return try await lock.service.wait(for: acquire) {
+            guard case .done(let run) = try await lookWithoutLock() else { return nil }
+            return run
+        }
+    }
+
+    private func look(underOrRelease leases: LeaseGroup) async throws -> Finding {
+        do {
+            guard let lease = leases[lock.name] else {
+                throw LockError.invalid("the job \"\(lock.name)\" needs the lock of that name")
+            }
+            return try await look(under: lease)
+        } catch {
+            await leases.release()
+            throw error
+        }
+    }
+
+    /// Sleeps. What ends a wait for the lock ends this one too, apart from the timeout.
+    private func pause(for time: Duration, _ options: WaitOptions) async throws {
+        options.onPeriodWait(time)
+        let service = lock.service
+        let end = service.clock.now.advanced(by: time)
+        // Closing raises the interruption only while bodies run. Otherwise it closes the store at once.
+        let sleep: @Sendable () async throws -> Void = {
+            await service.keeper.usage.end.wait(until: end, on: service.clock)
+            try Task.checkCancellation()
+        }
+        do {
+            if lock.options.cancelsWaitOnShutdown {
+                try await service.untilShutdown(sleep)
+            } else {
+                try await service.keeper.interruption.running(sleep)
+            }
+        } catch  where !Task.isCancelled && service.keeper.isClosed {
+            // Reported below.
+        }
+        try service.checkOpen()
+    }
+}
