@@ -19,6 +19,7 @@ extension WorkloadCall {
         case .nested: try await nest()
         case .pool where hasReaders: try await usePool()
         case .election: try await elect()
+        case .once where idEnds(in: "07"): try await startNightlyJob()
         case .once: try await runOnce()
         case .sequence: try await deploy()
         case .history: try await recordWork()

@@ -18,7 +18,7 @@ package final class WorkloadCall: Sendable, CustomStringConvertible {
             case .group, .nested: ["job", "table"]
             case .pool: ["gpu", "gpu:pool:0", "gpu:pool:1", "gpu:pool:2", "gpu:pool"]
             case .election: ["leader"]
-            case .once: ["daily", "periodic"]
+            case .once: ["daily", "periodic", "nightly"]
             case .detached: ["deploy", "stage"]
             case .holdLimits: ["kept"]
             case .sequence: ["release", "release:dlock-sequence", "backend"]

@@ -12,7 +12,7 @@ final class Schedule {
     static let ttl = Duration.seconds(10)
 
     let seed: UInt64
-    let clock = ManualClock()
+    let clock: ManualClock
     let book: ArrivalBook
     let names: [LockName]
     var participants: [Participant] = []
@@ -31,6 +31,9 @@ final class Schedule {
         self.seed = seed
         self.orderedKind = orderedKind
         generator = SeededGenerator(seed: seed)
+        // Five seconds before the nightly job is due, before a start counts for the next day, or before midnight.
+        let secondsToMidnight = [65, 35, 5][Int(seed / 7 % 3)] as Int64
+        clock = ManualClock(startingAt: UnixTime(microseconds: (1_811_808_000 - secondsToMidnight) * 1_000_000))
         expires = orderedKind == nil && seed % 2 == 0
         isFaulty = orderedKind == nil && seed % 3 == 0
         names = try ["a", "b"].map { try LockName($0) }
