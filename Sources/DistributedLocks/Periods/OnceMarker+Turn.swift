@@ -46,18 +46,25 @@ extension OnceMarker {
                 return .done(run, nil)
             }
             if case .due(let due) = finding, let time = periodWait.pause(lead: due.lead, at: clock.now) {
-                try await pause(for: time, options)
+                options.onPeriodWait(time)
+                try await pause(for: time)
                 continue
             }
 
             let asked = clock.now
             let waited = periodWait.usedTimeout(at: asked)
             let leases: LeaseGroup
-            switch try await wait(options, for: { try await acquire(waited) }) {
-            case .granted(let granted): leases = granted
-            case .obsolete(let run): return .done(run, nil)
+            do {
+                defer { periodWait.addLockWait(asked.duration(to: clock.now)) }
+                switch try await wait(options, for: { try await acquire(waited) }) {
+                case .granted(let granted): leases = granted
+                case .obsolete(let run): return .done(run, nil)
+                }
+            } catch let error as LockError where error.isConflict {
+                guard let time = periodWait.pauseAfterConflict(at: clock.now) else { throw error }
+                try await pause(for: time)
+                continue
             }
-            periodWait.addLockWait(asked.duration(to: clock.now))
 
             // The previous holder may just have run the job, and the wait may have reached the end of a period.
             switch try await look(underOrRelease: leases) {
@@ -66,7 +73,8 @@ extension OnceMarker {
             case .due(let due):
                 guard let time = periodWait.pause(lead: due.lead, at: clock.now) else { return .due(due, leases) }
                 await leases.release()
-                try await pause(for: time, options)
+                options.onPeriodWait(time)
+                try await pause(for: time)
             }
         }
     }
@@ -96,8 +104,7 @@ extension OnceMarker {
     }
 
     /// Sleeps. What ends a wait for the lock ends this one too, apart from the timeout.
-    private func pause(for time: Duration, _ options: WaitOptions) async throws {
-        options.onPeriodWait(time)
+    private func pause(for time: Duration) async throws {
         let service = lock.service
         let end = service.clock.now.advanced(by: time)
         // Closing raises the interruption only while bodies run. Otherwise it closes the store at once.

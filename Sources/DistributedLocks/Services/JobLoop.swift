@@ -62,8 +62,7 @@ struct JobLoop: Sendable {
         var pauses = PollInterval(limits, factor: 2)
         while true {
             do {
-                guard let alarm = try await attempt() else { continue }
-                return alarm
+                return try await attempt()
             } catch let failure as BodyFailure {
                 loop.report(failure.error, "The body of a job failed")
             } catch {
@@ -80,8 +79,8 @@ struct JobLoop: Sendable {
 
     /// Runs the job if it is due.
     ///
-    /// - Returns: The alarm for the next time at which it is due; `nil` if the next attempt has to follow at once.
-    private func attempt() async throws -> JobAlarm? {
+    /// - Returns: The alarm for the next attempt.
+    private func attempt() async throws -> JobAlarm {
         try locks.checkOpen()
         let reading = try await watch.read()
         let run = timetable.run(at: reading.storeTime)
@@ -94,14 +93,14 @@ struct JobLoop: Sendable {
         case .start:
             // This pause is without the lock, so that a process whose clock is right can run the job meanwhile.
             if let time = clockWait(storeTime: reading.storeTime) { try await loop.pause(for: time) }
-            guard try await takeTurn(expecting: run) else { return nil }
+            guard try await takeTurn(expecting: run) else { return JobAlarm(after: .zero, on: locks) }
         }
         return reading.alarm(at: timetable.run(after: run).dueTime)
     }
 
     /// Waits for the lock, and runs the body unless another process has done so.
     ///
-    /// - Returns: `false` if the lock came at a time at which no run may start.
+    /// - Returns: `false` if the lock came at a time at which no run may start, so that the job has to look again.
     private func takeTurn(expecting expected: ScheduledRun) async throws -> Bool {
         // No timeout: the holder may fail, or may still work for an earlier period.
         let turn = try await locks.untilShutdown {

@@ -53,6 +53,28 @@ import Testing
         #expect(results.count { $0 == .ran(midnight) } == 1)
     }
 
+    @Test(arguments: [OnceGuarantee.atMostOnce, .atLeastOnce])
+    func `A try that wakes with another one learns of its run, and not of a busy lock`(_ guarantee: OnceGuarantee)
+        async throws
+    {
+        let slow = scene.server()
+        try slow.line.inject(.delayedRequest(.seconds(1)), into: .writeNote)
+        let first = try await call(guarantee, on: slow)
+        try server.line.inject(.delayedRequest(.milliseconds(1)), into: .acquire)
+        let second = try await call(guarantee)
+        await scene.clock.advance(by: .seconds(30))
+        _ = try await first.value
+        #expect(try await second.value.earlierRun?.slot == .period(midnight))
+    }
+
+    @Test func `A try finds a lock busy that stays held after the wait`() async throws {
+        let holder = try await scene.server().lock.acquire()
+        let job = try await call()
+        await scene.clock.advance(by: .seconds(27))
+        await holder.release()
+        #expect(try await job.value.busyHosts != nil)
+    }
+
     @Test func `A cancellation ends the wait, and leaves the period to others`() async throws {
         let job = try await call()
         job.cancel()
