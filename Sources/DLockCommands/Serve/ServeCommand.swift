@@ -55,14 +55,13 @@ struct ServeCommand: AsyncParsableCommand {
         let choice = try store.choice
         try choice.checkIsShared()
         store.warn(about: choice, write: warnings.send)
-        let logger = Logger(label: "dlock") { _ in ConsoleLogHandler(write: warnings.send) }
-        let opened = try openStore(choice, for: owner, warnings, logger: logger)
+        let opened = try openStore(choice, for: owner, warnings)
         let events = EventBatcher(on: opened.store.executor) { output.send($0) }
         let session = ServeSession(
             opened.service,
             store: opened.store,
             ownerHandlesWaiting: EnvironmentVariable.value(of: "DLOCK_SERVE_WAITING") == "1",
-            logger: logger,
+            warn: warnings.sendWithoutBlocking,
             send: events.send
         )
         let inputEnded = Latch<Void>()
@@ -81,20 +80,15 @@ struct ServeCommand: AsyncParsableCommand {
         await output.flush(on: opened.service.clock)
     }
 
-    private func openStore(
-        _ choice: StoreChoice,
-        for owner: ServeOwner,
-        _ warnings: ServeWarnings,
-        logger: Logger
-    ) throws -> OpenedStore {
+    private func openStore(_ choice: StoreChoice, for owner: ServeOwner, _ warnings: ServeWarnings) throws
+        -> OpenedStore
+    {
+        let logger = Logger(label: "dlock") { _ in ConsoleLogHandler(write: warnings.send) }
         let label = label.map { ByteString(ForeignText.decode($0)).text } ?? owner.programName
         let opened = try store.openStore(choice, storeLogger: logger) { configuration in
             configuration.holder.processID = owner.processID
             configuration.holder.label = label.isEmpty ? nil : label.cut(to: Self.labelLimit)
-            // As an event, a warning comes before the answer, after which a short program may exit at once.
-            configuration.onWarning = { [logger = logger.forLibrary(clock: .continuous)] warning in
-                if !warnings.sendAsEvent(warning.description) { logger.warning("\(warning)") }
-            }
+            configuration.onWarning = { warnings.sendWithoutBlocking($0.description) }
         }
         // File locks would end with this process if it were killed. A guard process keeps them for the owner.
         if let files = opened.store as? FileStore { owner.guardSessions(of: files) }

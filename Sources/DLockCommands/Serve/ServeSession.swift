@@ -1,5 +1,4 @@
 import DistributedLocks
-import Logging
 import Synchronization
 
 /// The open requests of `dlock serve`, which holds locks for another process, its "owner".
@@ -29,7 +28,8 @@ final class ServeSession: Sendable {
     let send: @Sendable (ServeEvent) -> Void
     /// Whether the owner allows more time for an answer after the event `waiting`.
     let ownerHandlesWaiting: Bool
-    private let logger: Logger
+    /// Sends a warning to the owner. Must not block.
+    let warn: @Sendable (String) -> Void
     /// On the store's executor, a request needs the fewest thread switches.
     private let executor: (any TaskExecutor)?
     /// The most requests that may be open at once.
@@ -44,14 +44,14 @@ final class ServeSession: Sendable {
         store: any LockStore,
         limit: Int = ServeLimits.openRequests,
         ownerHandlesWaiting: Bool,
-        logger: Logger,
+        warn: @escaping @Sendable (String) -> Void,
         send: @escaping @Sendable (ServeEvent) -> Void
     ) {
         self.service = service
         executor = store.executor
         self.limit = limit
         self.ownerHandlesWaiting = ownerHandlesWaiting
-        self.logger = logger.forLibrary(clock: service.clock)
+        self.warn = warn
         self.send = send
         timers = Timers(clock: service.clock)
         servers = store as? any Reconnecting
@@ -108,10 +108,6 @@ final class ServeSession: Sendable {
         }
         defer { cancelling.cancel() }
         return await working.value
-    }
-
-    func warn(_ message: String) {
-        logger.warning("\(message)")
     }
 
     private func isOpen(_ id: Int64) -> Bool { requests.withLock { $0[id] != nil } }

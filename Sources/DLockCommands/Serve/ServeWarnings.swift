@@ -1,4 +1,5 @@
 import DistributedLocks
+import Logging
 import Synchronization
 
 /// Routes the warnings of `dlock serve`. If its owner, the process for which it holds locks, has asked for that, they
@@ -14,6 +15,8 @@ final class ServeWarnings: Sendable {
 
     private let output: EventOutput
     private let route: Mutex<Route>
+    /// Writes to standard error on the log thread.
+    private let console = Logger.console.forLibrary(clock: .continuous)
 
     init(to output: EventOutput, asEvents: Bool) {
         self.output = output
@@ -25,8 +28,14 @@ final class ServeWarnings: Sendable {
         if !sendAsEvent(message) { Console.errorWithoutFlush(message) }
     }
 
-    /// Sends a warning if that is possible as an event, which never blocks. Returns whether it was.
-    func sendAsEvent(_ message: String) -> Bool {
+    /// Sends a warning from a request's task. As an event, it comes before the request's answer, after which a short
+    /// program may exit at once.
+    func sendWithoutBlocking(_ message: String) {
+        if !sendAsEvent(message) { console.warning("\(message)") }
+    }
+
+    /// Returns whether the owner takes the warning as an event.
+    private func sendAsEvent(_ message: String) -> Bool {
         route.withLock { route in
             switch route {
             case .beforeHello(let waiting):

@@ -40,18 +40,14 @@ final class ServeScene: Sendable {
         configuration.tokenOffset = tokenOffset
         rival = LockService(memory, configuration: configuration)
         let service = LockService(store, configuration: configuration)
-        let logger = Logger(label: "test") { [log] _ in
-            ConsoleLogHandler(write: { text in log.warnings.withLock { $0.append(text) } })
-        }
         session = ServeSession(
             service,
             store: store,
             limit: limit,
             ownerHandlesWaiting: ownerHandlesWaiting,
-            logger: logger
-        ) { [log] event in
-            log.events.withLock { $0.append(event) }
-        }
+            warn: { [log] text in log.warnings.withLock { $0.append(text) } },
+            send: { [log] event in log.events.withLock { $0.append(event) } }
+        )
     }
 
     var events: [ServeEvent] { log.events.withLock { $0 } }
