@@ -106,3 +106,17 @@ class JobsPageTest(PageTests, WebTest):
         days += self.serve_until_each_worker_has_tried(signal.SIGTERM)
         self.assertEqual(len(days), len(set(days)), days)
         self.assertEqual(self.last_run("daily-report")["slot"][:10], max(days))
+
+    @runs(GUNICORN, "python")
+    def test_a_worker_that_exits_while_it_waits_for_the_day_leaves_it_without_a_run(self, language):
+        application, configuration = self.blocks
+        early_call = "per=86400, start=datetime.now(timezone.utc) + timedelta(seconds=29)"
+        imports = "from datetime import datetime, timedelta, timezone\n"
+        (self.folder / "app.py").write_text(application)
+        (self.folder / "gunicorn.conf.py").write_text(imports + configuration.replace('each="day"', early_call))
+
+        self.serve_with_gunicorn("--config=gunicorn.conf.py", "--workers=1", "app:application")
+        self.assertEqual(self.reply(self.request("")), "hello\n")
+        self.server.popen.send_signal(signal.SIGTERM)
+        self.expect_success(self.server)
+        self.assertNotRegex(self.server.output(), "sent the report|the report failed")

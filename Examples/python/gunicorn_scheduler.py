@@ -6,11 +6,12 @@ REPORT_SECONDS sets the period of the report; the default is an hour.
 """
 
 import os
+from contextlib import suppress
 from threading import Thread
 from typing import Any
 
 from apscheduler.schedulers.background import BackgroundScheduler
-from distributed_locks import Campaign, Locks
+from distributed_locks import Campaign, Locks, LocksClosedError
 
 PERIOD = float(os.environ.get("REPORT_SECONDS", "3600"))
 
@@ -19,7 +20,7 @@ locks = Locks()
 
 def report() -> None:
     # A new leader's scheduler does not know what has run. The store does.
-    with locks.once("report", per=PERIOD) as run:
+    with suppress(LocksClosedError), locks.once("report", per=PERIOD) as run:
         if run:
             print(f"report for {run.period_start} from {os.getpid()}", flush=True)
 
@@ -46,4 +47,5 @@ def post_worker_init(worker: Any) -> None:
 def worker_exit(server: Any, worker: Any) -> None:
     if hasattr(worker, "candidate"):  # gunicorn also calls this for a worker that has failed to start.
         worker.campaign.stop()
+        locks.close()  # Ends a report's wait for its period. A running report keeps its lock.
         worker.candidate.join()
