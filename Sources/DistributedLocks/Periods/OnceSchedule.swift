@@ -28,6 +28,8 @@ package struct OnceSchedule: Hashable, Sendable {
         guard Self.periodLengths.contains(period) else {
             throw .invalid("a period lasts from 1 ms to 1825 d, not \(period.shortText)")
         }
+        // The division rounds a few lengths, such as 13 h, down by a microsecond. Their periods from 1970 now begin up to
+        // 0.8 s early. An exact one would move them, and a service would then repeat a run that 0.5.0 has marked.
         slots = .periods(length: Int64(period / .microseconds(1)), start: start)
         noteLifetime = max(period * 2, Self.shortestLifetime)
     }

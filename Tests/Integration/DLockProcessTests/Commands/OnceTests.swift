@@ -42,9 +42,11 @@ import Testing
     }
 
     /// The first period to begin from `time` on, among lengths that have the whole margin of 30 s. Periods are counted
-    /// from 1970, so some of so many lengths begin within a second or two.
+    /// from 1970, so one of so many lengths begins within seconds. `OnceSchedule` rounds a few lengths, whose periods
+    /// then begin off the whole second.
     private static func nextPeriod(from time: Int) throws -> (start: Int, seconds: Int) {
-        let periods = (3_000..<100_000).map { seconds in (start: (time / seconds + 1) * seconds, seconds: seconds) }
+        let lengths = (3_000..<200_000).filter { Duration.seconds($0) / .microseconds(1) == Double($0) * 1e6 }
+        let periods = lengths.map { seconds in (start: (time / seconds + 1) * seconds, seconds: seconds) }
         return try #require(periods.min { $0.start < $1.start })
     }
 
