@@ -124,7 +124,7 @@ require_client_tests() {
 # The servers, frameworks and bundlers in which Clients/HostTests runs the clients.
 require_host_tests() {
     require_python_packages .venv-hosts 'gunicorn[gevent]==27.0.1' gevent==26.9.0 eventlet==0.41.4 APScheduler==3.11.4 \
-        'celery[redis]==5.7.0' redis==8.1.0
+        'celery[redis]==5.7.0' redis==8.1.0 fastapi==0.170.12 uvicorn==0.59.0
     require_command redis-server redis-server   # Celery's broker
     require_command uwsgi_python3 uwsgi-plugin-python3   # PyPI has only its source
     require_command esbuild esbuild
