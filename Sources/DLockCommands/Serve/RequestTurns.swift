@@ -41,13 +41,33 @@ final class RequestTurns: Sendable {
     func add(_ id: Int64, _ request: Request) -> Turn? {
         guard request.also.isEmpty, !request.pool.isGiven else { return nil }
         let entry = RequestOrder.Entry(id: id, tryMode: request.timeout == .zero ? request.lockMode : nil)
+        return add(entry, for: request.name)
+    }
+
+    /// Gives a job its turn, which it must ``pass(_:)`` on. Whatever its timeout, a job waits for releases as a try does:
+    /// a withdrawn job may still have to take back its mark, and the next one would take that mark for a run.
+    func addJob(_ id: Int64, for name: LockName) -> Turn {
+        add(RequestOrder.Entry(id: id, tryMode: .exclusive), for: name)
+    }
+
+    /// The turn of a campaign, which has no place in the order. It only lets later tries wait for the term's release.
+    func addCampaign(_ id: Int64, for name: LockName) -> Turn {
+        Turn(id: id, name: name, admission: nil)
+    }
+
+    private func add(_ entry: RequestOrder.Entry, for name: LockName) -> Turn {
         let admission = state.withLock { state -> Latch<Void>? in
-            if state.order.add(entry, for: request.name) { return nil }
+            if state.order.add(entry, for: name) { return nil }
             let admission = Latch<Void>()
-            state.admissions[id] = admission
+            state.admissions[entry.id] = admission
             return admission
         }
-        return Turn(id: id, name: request.name, admission: admission)
+        return Turn(id: entry.id, name: name, admission: admission)
+    }
+
+    /// Lets the next request go without an answer to this one, since a job can wait long before it asks for its lock.
+    func pass(_ turn: Turn) {
+        admit { $0.order.passed(turn.id, for: turn.name) }
     }
 
     /// The client has asked to release the lock. Later tries wait until that is done, or they would find it busy.

@@ -67,7 +67,7 @@ struct ServeCommand: AsyncParsableCommand {
         let inputEnded = Latch<Void>()
         let error = BlockingThread.start {
             // `hello` must be the first event, so warnings are held back until it is sent.
-            output.send(.hello(isDefaultStore: choice.isDefault))
+            output.send(.hello(isDefaultStore: choice.isDefault, lifetime: opened.store.capabilities.lifetime))
             warnings.beginEvents()
             owner.readRequests(pausingWhile: { output.isFull }, session.receive)
             inputEnded.open(())

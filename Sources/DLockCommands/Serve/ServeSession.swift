@@ -20,7 +20,7 @@ final class ServeSession: Sendable {
     /// `nil` for a store without a server.
     let servers: (any Reconnecting)?
     let timers: Timers
-    /// Keeps the acquires of one name in the order of the input.
+    /// Keeps the requests for one name in the order of the input.
     let turns: RequestTurns
     /// Translates deadlines to the owner's clock, from the readings that come with its requests.
     let ownerClock = Mutex(OwnerClock())
@@ -66,12 +66,10 @@ final class ServeSession: Sendable {
             open(id, acquire)
         case .once(let id, let once):
             receive(.clock(once.lock.clock))
-            // Make the schedule on this thread, since reading a time zone would block the store's event loop.
-            let schedule = Result { try once.makeSchedule() }
-            open(id) { try await ServedJob(id: id, request: once, schedule: schedule.get(), session: self).run() }
+            open(id, once)
         case .lead(let id, let lead):
             receive(.clock(lead.clock))
-            open(id) { try await ServedTerm(id: id, request: lead, session: self).run() }
+            open(id, lead)
         case .status(let id, let name):
             open(id) { try await ServedQuery(id: id, session: self).status(of: name) }
         case .connect(let id, let timeout):
@@ -138,6 +136,24 @@ final class ServeSession: Sendable {
         let turn = turns.add(id, acquire.request)
         let request = ServedRequest(id: id, acquire: acquire, turn: turn, start: service.clock.now, session: self)
         start(id, turn: turn) { try await request.run() }
+    }
+
+    private func open(_ id: Int64, _ once: OnceRequest) {
+        guard admit(id) else { return }
+        // Make the schedule on this thread, since reading a time zone would block the store's event loop.
+        let schedule = Result { try once.makeSchedule() }
+        let turn = turns.addJob(id, for: once.lock.name)
+        let now = service.clock.now
+        start(id, turn: turn) {
+            try await ServedJob(id: id, request: once, schedule: schedule.get(), turn: turn, start: now, session: self)
+                .run()
+        }
+    }
+
+    private func open(_ id: Int64, _ lead: ExclusiveRequest) {
+        guard admit(id) else { return }
+        let term = ServedTerm(id: id, request: lead, session: self)
+        start(id, turn: turns.addCampaign(id, for: lead.name)) { try await term.run() }
     }
 
     private func open(_ id: Int64, _ work: @escaping @Sendable () async throws -> ServeEvent) {

@@ -14,6 +14,10 @@ struct ServedJob {
     let id: Int64
     let request: OnceRequest
     let schedule: OnceSchedule
+    /// The job's place among the owner's requests for the same name.
+    let turn: RequestTurns.Turn
+    /// When the request's line was read. The timeout counts from then.
+    let start: LeaseClock.Instant
     let session: ServeSession
 
     /// Holds the lock until the task is cancelled, if the job is due. Returns the event `ended`.
@@ -21,7 +25,9 @@ struct ServedJob {
         let options = LockOptions(ttl: request.lock.ttl, label: request.lock.label)
         let lock = session.service.lock(request.lock.name, options: options)
         let marker = try OnceMarker(lock, schedule, request.guarantee)
-        switch try await lock.awaitTurn(marker, timeout: request.timeout, options: waitOptions) {
+        let timeout = try await session.turns.wait(for: turn, timeout: request.timeout, since: start)
+        session.turns.pass(turn)
+        switch try await lock.awaitTurn(marker, timeout: timeout, options: waitOptions(timeout: timeout)) {
         case .done(let run):
             return alreadyDone(run)
         case .due(let due, let lease):
@@ -34,11 +40,11 @@ struct ServedJob {
         }
     }
 
-    private var waitOptions: OnceMarker.WaitOptions {
+    private func waitOptions(timeout: Duration?) -> OnceMarker.WaitOptions {
         var options = OnceMarker.WaitOptions()
         if session.ownerHandlesWaiting {
             options.onPeriodWait = { [id, session] time in session.send(.waiting(id: id, time)) }
-        } else if let timeout = request.timeout {
+        } else if let timeout {
             let allowance = timeout == .zero ? Self.allowanceOfTry : Self.allowanceAfterTimeout
             options.answerLimit = PeriodWait.AnswerLimit(timeout: timeout, allowance: allowance)
         }

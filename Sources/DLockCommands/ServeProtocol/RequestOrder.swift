@@ -73,6 +73,14 @@ struct RequestOrder {
         }
     }
 
+    /// A request has had its turn, and nothing waits for its answer. Returns the requests to send now.
+    mutating func passed(_ id: Int64, for name: LockName) -> [Int64] {
+        update(name) { line in
+            line.sent.removeAll { $0.id == id }
+            return Self.admitNext(&line)
+        }
+    }
+
     /// The store has refused a try, since the lock is busy. Returns the requests to send now.
     ///
     /// The same tries behind it are sent together, or a burst would need a round trip for each. Their order cannot be

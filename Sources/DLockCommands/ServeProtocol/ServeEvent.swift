@@ -28,8 +28,8 @@ enum ServeEvent: Equatable, Sendable {
         let reason: LossReason
     }
 
-    /// The first line. `isDefaultStore` says that no store was named.
-    case hello(isDefaultStore: Bool)
+    /// The first line. `isDefaultStore` says that no store was named. `lifetime` is that of the store's leases.
+    case hello(isDefaultStore: Bool, lifetime: StoreCapabilities.Lifetime)
     /// A job waits this long for its period, which its timeout does not limit.
     case waiting(id: Int64, Duration)
     case held(id: Int64, Grant, Deadline?)
@@ -58,8 +58,8 @@ enum ServeEvent: Equatable, Sendable {
     /// for the two events that every lock causes.
     var line: String {
         switch self {
-        case .hello(let isDefaultStore):
-            Self.helloLine(isDefaultStore: isDefaultStore)
+        case .hello(let isDefaultStore, let lifetime):
+            Self.helloLine(isDefaultStore: isDefaultStore, lifetime: lifetime)
         case .waiting(let id, let time):
             #"{"event":"waiting","id":\#(id),"seconds":\#(time / .seconds(1))}\#n"#
         case .held(let id, let grant, let deadline):
@@ -83,12 +83,17 @@ enum ServeEvent: Equatable, Sendable {
         }
     }
 
-    private static func helloLine(isDefaultStore: Bool) -> String {
+    private static func helloLine(isDefaultStore: Bool, lifetime: StoreCapabilities.Lifetime) -> String {
+        var sessionSeconds: JSONValue?
+        if case .session(let timeout) = lifetime {
+            sessionSeconds = .integer(Int64((timeout / .seconds(1)).rounded(.up)))
+        }
         let hello = JSONValue.object([
             "event": .string("hello"),
             "protocol": .integer(1),
             "version": .string(VersionText.version),
             "default_store": isDefaultStore ? .boolean(true) : nil,
+            "session_seconds": sessionSeconds,
             "ops": .array(ServeRequest.Operation.allCases.map { .string($0.rawValue) }),
         ])
         return hello.line + "\n"

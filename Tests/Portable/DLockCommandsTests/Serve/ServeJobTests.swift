@@ -75,6 +75,56 @@ struct ServeJobTests {
         await scene.session.close()
     }
 
+    /// Without the wait, the second job would find the first one's mark, or its lock.
+    @Test(arguments: [FaultyStore.Operation.writeNote, .release], [0, 3])
+    func `A job waits until a withdrawn one has given back its slot`(_ slow: FaultyStore.Operation, timeout: Int)
+        async throws
+    {
+        let scene = ServeScene()
+        scene.once(1, #""slot":"v1""#)
+        #expect(await scene.reaches("held", for: 1))
+        try scene.store.inject(.stalledRequest, into: slow)
+        scene.release(1, .notStarted)
+        scene.once(2, #""slot":"v1","timeout_seconds":\#(timeout)"#)
+        await scene.clock.advance(by: .milliseconds(500))
+        #expect(scene.store.stalledCount == 1)
+        #expect(scene.story(of: 2) == [])
+        scene.store.resume()
+        #expect(await scene.reaches("held", for: 2))
+        await scene.session.close()
+        #expect(scene.session.turns.isEmpty)
+    }
+
+    @Test func `A try waits for the release of a term`() async throws {
+        let scene = ServeScene()
+        scene.lead(1, name: "a")
+        #expect(await scene.reaches("held", for: 1))
+        try scene.store.inject(.stalledRequest, into: .release)
+        scene.release(1)
+        scene.acquire(2, #""names":["a"],"timeout_seconds":0"#)
+        await scene.clock.advance(by: .milliseconds(500))
+        #expect(scene.story(of: 2) == [])
+        scene.store.resume()
+        #expect(await scene.reaches("held", for: 2))
+        await scene.session.close()
+    }
+
+    @Test func `A job that waits for its period delays no other request for its name`() async throws {
+        let scene = ServeScene()
+        scene.once(1, earlyJob(in: scene, timeout: 0))
+        scene.acquire(2, #""names":["job"]"#)
+        #expect(await scene.reaches("held", for: 2))
+        #expect(await scene.reaches("waiting", for: 1))
+        await scene.session.close()
+    }
+
+    @Test func `The first event has the session timeout of a store with sessions`() {
+        let session = ServeEvent.hello(isDefaultStore: false, lifetime: .session(timeout: .milliseconds(39_500)))
+        #expect(session.line.contains(#""session_seconds":40,"#))
+        let expiring = ServeEvent.hello(isDefaultStore: false, lifetime: ServeScene.expiring)
+        #expect(!expiring.line.contains("session_seconds"))
+    }
+
     @Test func `Work that has succeeded without its lock is reported as not recorded`() async throws {
         let scene = ServeScene(lifetime: .process)
         scene.once(1, Self.atLeastOnce)
@@ -308,5 +358,6 @@ struct ServeJobTests {
         #expect(Set(periods).count == periods.count)
         #expect(candidates.contains { scene.grant(of: $0) != nil })
         try scene.expectOneEnd(ofEach: ids)
+        #expect(scene.session.turns.isEmpty)
     }
 }
