@@ -14,10 +14,11 @@ from ._errors import (
     RunNotRecordedError,
     StoreError,
 )
-from ._lease import Lease, Run
+from ._lease import Lease, PeriodRun, Run
 from ._locks import Locks
-from ._scope import LockScope, OnceScope
-from ._status import LastRun, LockStatus, Participant
+from ._once import OnceScope
+from ._scope import LockScope
+from ._status import LastRun, LockStatus, Participant, Skipped
 
 __all__ = [
     "AccessDeniedError",
@@ -37,7 +38,9 @@ __all__ = [
     "LocksClosedError",
     "OnceScope",
     "Participant",
+    "PeriodRun",
     "Run",
     "RunNotRecordedError",
+    "Skipped",
     "StoreError",
 ]

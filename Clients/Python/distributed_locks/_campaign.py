@@ -1,4 +1,4 @@
-"""The result of `Locks.lead`, and its loops.
+"""The result of `Locks.lead`: it runs a function for each term, or gives the terms to a loop.
 
 The iterators are classes, not generators: an async generator would release only in a later task.
 """
@@ -6,74 +6,131 @@ The iterators are classes, not generators: an async generator would release only
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Coroutine
-from contextlib import suppress
+import inspect
+import logging
+from collections.abc import Awaitable, Callable, Coroutine
+from contextlib import closing
 from typing import TYPE_CHECKING, NoReturn
 
-from ._child import Child
-from ._errors import DlockError, InvalidRequestError, LockError, LockLostError
-from ._green import current_scheduler
+from ._candidate import Candidate, Election
+from ._client import Client
+from ._errors import InvalidRequestError, LocksClosedError
+from ._functions import check_leader
 from ._lease import Lease
-from ._log import warn
-from ._operations import TermRequest
+from ._log import log
 from ._options import LeadOptions, Name
-from ._tasks import require_asyncio
-from ._warnings import enter_block
+from ._typing import Self
 
-if TYPE_CHECKING:
-    from typing_extensions import Self
-
-    from ._locks import Locks
-
-_RESTART_SECONDS = 1.0  # A dlock that dies again and again must not use up a core.
+_USE_RUN_ASYNC = "run() cannot await an async function. Write 'await campaign.run_async(...)'."
+_USE_RUN = "run_async() needs an async function. Pass a plain one to run(), in a thread."
 
 
 class Campaign:
-    """The terms of a leader, for `for` or `async for`. Each loop is a candidate, and releases its term when it ends."""
+    """A campaign for the leadership. Each `run`, `run_async` and loop is a candidate, and releases its term when it ends."""
 
-    def __init__(self, locks: Locks, name: Name, options: LeadOptions) -> None:
-        self._locks = locks
-        self._name = name
-        self._options = options
-        self._stopped = False
-        self._open: dict[TermRequest, Child] = {}
-        self._new_request()  # Refuses a wrong option here, and not in the thread that loops.
+    def __init__(self, client: Client, name: Name, options: LeadOptions) -> None:
+        self._election = Election(client, name, options)
+        self._election.new_request()  # Refuses a wrong option here, and not in the thread that campaigns.
+
+    def run(self, function: Callable[[Lease], object]) -> None:
+        """Calls `function(term)` whenever this process becomes the leader, until `stop()`.
+
+        Nothing can interrupt the function. It must watch `term.wait_lost()`, and then stop its work and return. The term
+        is released when it has ended, and the campaign goes on.
+
+        An exception ends the campaign, unless the term was lost. So `term.check()` is safe to call.
+        """
+        check_leader(function)
+        if inspect.iscoroutinefunction(function):
+            raise InvalidRequestError(_USE_RUN_ASYNC)
+        with closing(Candidate(self._election)) as candidate:
+            while term := candidate.next_term():
+                try:
+                    _lead(function, term)
+                except Exception as error:
+                    was_lost = candidate.end_term(error)
+                    if not was_lost:
+                        raise
+
+    async def run_async(self, function: Callable[[Lease], Awaitable[object]]) -> None:
+        """Like `run`. A loss, `stop()` and `Locks.close()` cancel the function.
+
+        An error that ends the campaign is also logged, since its task is often not awaited before the shutdown.
+        """
+        try:
+            check_leader(function)
+            with closing(Candidate(self._election)) as candidate:
+                await _serve_terms(candidate, function)
+        except LocksClosedError:
+            raise
+        except Exception as error:
+            log(logging.WARNING, f"The campaign for {self._election.name!r} has ended with an error.", error)
+            raise
 
     def stop(self) -> None:
-        """Ends the loop for good. Any thread or signal handler may call it; it does not wait.
+        """Ends the campaign for good. Any thread or signal handler may call it; it does not wait.
 
-        A standby leaves the queue. A leader's `wait_lost()` returns False, and it leads until its body has ended.
+        A standby leaves the queue. A leader's `wait_lost` returns, and `run_async` cancels its function. The process leads
+        until the function or the loop's body has ended.
         """
-        self._stopped = True
-        for request, child in self._open.copy().items():
-            child.change(request.stop)
+        self._election.stop()
 
     def __iter__(self) -> Terms:
-        return Terms(self)
+        return Terms(self._election)
 
     def __aiter__(self) -> Terms:
-        return Terms(self)
-
-    def _new_request(self) -> TermRequest:
-        return TermRequest(self._name, self._options)
+        return Terms(self._election)
 
     if not TYPE_CHECKING:  # A type checker reports these mistakes only if it does not see the methods.
 
         def _refuse(self, *arguments: object, **options: object) -> NoReturn:
-            raise InvalidRequestError("The result of lead() is for a loop. Write 'for term in locks.lead(...):'.")
+            raise InvalidRequestError("lead() is no decorator and no block. Write 'locks.lead(...).run(function)'.")
 
         __call__ = __enter__ = __exit__ = __aenter__ = __aexit__ = _refuse
+
+
+def _lead(function: Callable[[Lease], object], term: Lease) -> None:
+    result = function(term)
+    if inspect.iscoroutine(result):
+        result.close()
+        raise InvalidRequestError(_USE_RUN_ASYNC)
+
+
+async def _serve_terms(candidate: Candidate, function: Callable[[Lease], Awaitable[object]]) -> None:
+    while term := await candidate.next_term_async():
+        try:
+            await _lead_async(function, term)
+        except Exception as error:
+            was_lost = await candidate.end_term_async(error)
+            if not was_lost:
+                raise
+
+
+async def _lead_async(function: Callable[[Lease], Awaitable[object]], term: Lease) -> None:
+    """Returns normally if a loss or a stop has cancelled the function. Any other cancellation passes."""
+    canceller = term._cancel_task_on_loss(on_stop=True)
+    try:
+        work = function(term)
+        if not inspect.isawaitable(work):
+            raise InvalidRequestError(_USE_RUN)
+        await work
+    except BaseException as error:
+        is_own = canceller.undo()
+        if not (is_own and isinstance(error, asyncio.CancelledError)):
+            raise
+    else:
+        canceller.undo()
 
 
 class Terms:
     """The iterator of one loop. Only that loop refers to it, so `break`, `return` and exceptions finalize it at once.
 
     A traceback keeps the variables of its frames, often until a garbage collection. So no frame that waits or raises may
-    refer to the iterator, and a `_Candidate` does the work.
+    refer to the iterator, and a `Candidate` does the work.
     """
 
-    def __init__(self, campaign: Campaign) -> None:
-        self._candidate = _Candidate(campaign)
+    def __init__(self, election: Election) -> None:
+        self._candidate = Candidate(election)
 
     def close(self) -> None:
         """Releases the term without waiting, and ends the iteration. Only for an iterator that is kept in a variable."""
@@ -92,111 +149,17 @@ class Terms:
     def __next__(self) -> Lease:
         candidate = self._candidate
         del self  # This frame can become part of a traceback.
-        return candidate.next_term()
+        term = candidate.next_term()
+        if term is None:
+            raise StopIteration
+        return term
 
     def __anext__(self) -> Coroutine[None, None, Lease]:
-        return self._candidate.next_term_async()
+        return _next_term_async(self._candidate)
 
 
-class _Candidate:
-    """The requests of one loop, of which at most one is open."""
-
-    def __init__(self, campaign: Campaign) -> None:
-        self._campaign = campaign
-        self._current: tuple[Child, TermRequest] | None = None
-        self._closed = False
-
-    def close(self) -> None:
-        self._closed = True
-        self._drop_request()
-
-    def next_term(self) -> Lease:
-        try:
-            if self._current is not None:
-                child, request = self._current
-                with suppress(LockLostError):
-                    child.release(request)
-                self._end_term(request)
-            while not self._is_over:
-                child, request = self._begin(self._campaign._new_request(), blocks_thread=True)
-                try:
-                    child.acquire(request)
-                except LockError as error:
-                    current_scheduler().sleep(self._pause_after(error, child, request))
-                    continue
-                if not self._is_over:
-                    return self._term(child, request)
-            raise StopIteration
-        except BaseException:
-            self.close()
-            raise
-
-    async def next_term_async(self) -> Lease:
-        try:
-            if self._current is not None:
-                child, request = self._current
-                with suppress(LockLostError):
-                    await child.release_async(request)
-                self._end_term(request)
-            while not self._is_over:
-                request = self._campaign._new_request()
-                require_asyncio(request)
-                child, _ = self._begin(request, blocks_thread=False)
-                try:
-                    await child.acquire_async(request)
-                except LockError as error:
-                    await asyncio.sleep(self._pause_after(error, child, request))
-                    continue
-                if not self._is_over:
-                    request.bind(asyncio.current_task())  # The term ends if the task's loop is closed.
-                    return self._term(child, request)
-            raise StopAsyncIteration
-        except BaseException:
-            self.close()
-            raise
-
-    @property
-    def _is_over(self) -> bool:
-        return self._closed or self._campaign._stopped
-
-    def _begin(self, request: TermRequest, *, blocks_thread: bool) -> tuple[Child, TermRequest]:
-        child = self._campaign._locks._child_for(request, blocks_thread=blocks_thread)
-        self._current = (child, request)
-        self._campaign._open[request] = child
-        if self._campaign._stopped:  # `stop` may have missed this request.
-            child.change(request.stop)
-        return child, request
-
-    def _term(self, child: Child, request: TermRequest) -> Lease:
-        self._campaign._locks._warn_of_store(child, request)
-        enter_block(child, request)
-        return Lease(child, request)
-
-    def _end_term(self, request: TermRequest) -> None:
-        self._drop_request()
-        if isinstance(request.error, LockLostError):
-            self._warn_of_loss(request, request.error)
-
-    def _pause_after(self, error: LockError, child: Child, request: TermRequest) -> float:
-        """Returns the seconds until the next request, or raises `error`. dlock itself retries what the store causes."""
-        self._drop_request()
-        if self._is_over:
-            return 0
-        if isinstance(error, LockLostError):
-            self._warn_of_loss(request, error)
-            return 0
-        if isinstance(error, DlockError) and child.has_died:
-            warn(f"dlock has ended during the campaign for {request.title}; campaigning again.")
-            return _RESTART_SECONDS
-        raise request.named(error)
-
-    def _warn_of_loss(self, request: TermRequest, loss: LockLostError) -> None:
-        sequel = "" if self._is_over else "; campaigning again"
-        warn(f"The leadership of {request.title} was lost ({loss.reason}){sequel}.")
-
-    def _drop_request(self) -> None:
-        if self._current is not None:
-            child, request = self._current
-            child.abandon(request)
-            self._campaign._open.pop(request, None)
-            self._current = None
+async def _next_term_async(candidate: Candidate) -> Lease:
+    term = await candidate.next_term_async()
+    if term is None:
+        raise StopAsyncIteration
+    return term

@@ -12,7 +12,7 @@ from collections.abc import Callable
 from functools import partial
 
 from ._connection import RECHECK_SECONDS, Connection, clock
-from ._errors import DlockError, InvalidRequestError, LockError, LockLostError, LockReleasedError, LocksClosedError
+from ._errors import DlockError, InvalidRequestError, LockError, LockLostError, LockReleasedError
 from ._green import current_scheduler
 from ._monitor import MonitorThread
 from ._program import Program
@@ -59,6 +59,10 @@ class Child:
     def has_store_of(self, other: Child) -> bool:
         """Whether both use the same store. False in a fork: the parent can leave a block although this process never does."""
         return not self._connection.is_inherited() and self._connection.program.has_store_of(other._connection.program)
+
+    def holds_term(self, names: set[bytes]) -> bool:
+        requests = self._connection.requests.copy().values()
+        return any(request.op == "lead" and request.held and request.name_bytes == names for request in requests)
 
     def is_usable(self) -> bool:
         """Whether the child takes new requests. Raises in a signal handler or finalizer that cannot take the mutex."""
@@ -253,7 +257,7 @@ class Child:
 
     def _fail_waits(self) -> bool:
         """Returns whether no lease is in use."""
-        self._connection.fail_waits(LocksClosedError())
+        self._connection.handle_close()
         return not any(request.in_use for request in self._connection.requests.values())
 
     def join(self) -> None:

@@ -11,6 +11,7 @@ process's clock. A lease counts as lost at that deadline, but only after the ren
 from __future__ import annotations
 
 import json
+import logging
 import math
 import sys
 import time
@@ -60,6 +61,7 @@ class Connection:
         self.received_hello = False
         self._ops = {"acquire"}  # dlock 0.5.0 lists none.
         self.uses_default_store = False
+        self._session_seconds: float | None = None
         self.ready = False  # The monitor thread has sent the requests that waited for the child's `hello`.
         self.closing = False
         self.output_ended = False
@@ -105,13 +107,18 @@ class Connection:
             request.fail(DlockError("dlock does not read its requests. See whether its process is stopped."))
         else:
             self.requests[request.id] = request
-            self._queue(request.first_line(clock()))
+            self._queue(self._first_line(request))
 
     def become_ready(self) -> None:
         """Sends the requests that have waited for `hello`."""
         self.ready = True
         for request in list(self.requests.values()):
-            self._send(request.first_line(clock()))
+            self._send(self._first_line(request))
+
+    def _first_line(self, request: Request) -> bytes:
+        if self._session_seconds is not None:
+            request.use_session_timeout(self._session_seconds)
+        return request.first_line(clock())
 
     def release(self, request: Request) -> None:
         if clock() >= request.deadline:
@@ -130,6 +137,12 @@ class Connection:
         for request in list(self.requests.values()):
             if request.over or request.orphaned:
                 self.withdraw(request)
+
+    def handle_close(self) -> None:
+        """Fails the waits, and tells the leaders to end their work."""
+        self.fail_waits(LocksClosedError())
+        for request in list(self.requests.values()):
+            request.handle_close()
 
     def fail_waits(self, error: LockError) -> None:
         for request in list(self.requests.values()):
@@ -225,7 +238,7 @@ class Connection:
             self._handle_first_event(event)
             return
         if kind == "warning":
-            self.log.add(event["message"])
+            self.log.add(logging.WARNING, event["message"])
             return
         request = self.requests.get(event.get("id"))
         if request is None:
@@ -247,6 +260,7 @@ class Connection:
             self.fail(self.program.refusal(event))
         elif event["event"] == "hello" and event["protocol"] == 1:
             self.uses_default_store = event.get("default_store") is True
+            self._session_seconds = event.get("session_seconds")
             self._ops.update(event.get("ops") or ())
             self._refuse_unknown_ops()
             self.received_hello = True

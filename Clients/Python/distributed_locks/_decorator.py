@@ -1,56 +1,83 @@
-"""Wraps a function in a lock."""
+"""Wraps a function in a lock or in a job. Each call enters a new scope."""
 
 from __future__ import annotations
 
 import inspect
 from collections.abc import Callable
-from functools import wraps
-from typing import TYPE_CHECKING, Any
+from typing import Any, Protocol
 
-from ._errors import InvalidRequestError
+from ._functions import check_decorated, check_result
+from ._lease import Lease
+from ._signatures import Function, position_of, signature_of, wrapper_of
+from ._status import Skipped
 
-if TYPE_CHECKING:
-    from ._scope import LockScope
-
-_Function = Callable[..., Any]
+_RUN = "run"
 
 
-def locked(function: _Function, new_scope: Callable[[], LockScope]) -> _Function:
-    _require_function(function)
-    if inspect.iscoroutinefunction(function):
-        return _locked_async(function, new_scope)
+class _Scope(Protocol):
+    def __enter__(self) -> Lease | None: ...
+    def __exit__(self, kind: object, raised: BaseException | None, traceback: object) -> None: ...
+    async def __aenter__(self) -> Lease | None: ...
+    async def __aexit__(self, kind: object, raised: BaseException | None, traceback: object) -> None: ...
 
-    @wraps(function)
+
+class _JobScope(_Scope, Protocol):
+    _skipped: Skipped | None
+
+
+def locked(function: Function, new_scope: Callable[[], _Scope]) -> Function:
+    check_decorated(function, "lock")
+
     def call(*arguments: object, **options: object) -> object:
         with new_scope():
             result = function(*arguments, **options)
-        if inspect.iscoroutine(result):
-            result.close()
-            raise InvalidRequestError(
-                f"{function!r} has returned a coroutine, which would run after the release. "
-                "Put @locks.lock(...) directly above the 'async def'."
-            )
-        return result
+            check_result(function, result, "lock")
+            return result
 
-    return call
-
-
-def _locked_async(function: _Function, new_scope: Callable[[], LockScope]) -> _Function:
-    @wraps(function)
-    async def call(*arguments: object, **options: object) -> object:
+    async def call_async(*arguments: object, **options: object) -> object:
         async with new_scope():
-            return await function(*arguments, **options)
+            result = await function(*arguments, **options)
+            check_result(function, result, "lock")
+            return result
+
+    return wrapper_of(function, call_async if inspect.iscoroutinefunction(function) else call)
+
+
+def run_if_due(function: Function, new_scope: Callable[[], _JobScope]) -> Function:
+    check_decorated(function, "once")
+    call_with_run = _passing_run(function)
+
+    def call(*arguments: object, **options: object) -> object:
+        scope = new_scope()
+        with scope as run:
+            if run is None:
+                return scope._skipped
+            result = call_with_run(run, arguments, options)
+            check_result(function, result, "once")
+            return result
+
+    async def call_async(*arguments: object, **options: object) -> object:
+        scope = new_scope()
+        async with scope as run:
+            if run is None:
+                return scope._skipped
+            result = await call_with_run(run, arguments, options)
+            check_result(function, result, "once")
+            return result
+
+    return wrapper_of(function, call_async if inspect.iscoroutinefunction(function) else call, hiding=_RUN)
+
+
+def _passing_run(function: Function) -> Callable[[Lease, tuple[object, ...], dict[str, object]], Any]:
+    """Returns a function that calls `function` with the caller's arguments, and with the run if it has that parameter."""
+    signature = signature_of(function)
+    if signature is None or _RUN not in signature.parameters:
+        return lambda run, arguments, options: function(*arguments, **options)
+    position = position_of(_RUN, signature)
+
+    def call(run: Lease, arguments: tuple[object, ...], options: dict[str, object]) -> object:
+        if position is None or position > len(arguments):
+            return function(*arguments, run=run, **options)
+        return function(*arguments[:position], run, *arguments[position:], **options)
 
     return call
-
-
-def _require_function(function: _Function) -> None:
-    if isinstance(function, (type, staticmethod, classmethod)) or not callable(function):
-        raise InvalidRequestError(
-            f"lock() decorates functions and methods, not a {type(function).__name__}. Put it directly above the 'def'."
-        )
-    for layer in (function, inspect.unwrap(function)):  # @contextmanager hides its generator.
-        if inspect.isgeneratorfunction(layer) or inspect.isasyncgenfunction(layer):
-            raise InvalidRequestError(
-                f"{layer!r} is a generator, whose body would run after the release. Take the lock in its consumer."
-            )

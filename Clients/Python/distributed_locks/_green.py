@@ -35,14 +35,20 @@ def is_patched() -> bool:
     return _gevent_has_patched() or _eventlet_has_patched()
 
 
-def start_in_background(function: Callable[[], None]) -> None:
-    """Runs code of the program, such as log handlers. After a patch its mutexes are green, so it runs in a greenlet."""
+def start_in_background(function: Callable[[], None]) -> Thread | None:
+    """Runs code of the program, such as log handlers. After a patch its mutexes are green, so it runs in a greenlet.
+
+    Returns the thread, if it has started one.
+    """
     if _gevent_has_patched():
         sys.modules["gevent"].spawn(function)
     elif _eventlet_has_patched():
         sys.modules["eventlet"].spawn_n(function)
     else:
-        Thread(target=function, name="distributed_locks", daemon=True).start()
+        thread = Thread(target=function, name="distributed_locks", daemon=True)
+        thread.start()
+        return thread
+    return None
 
 
 def _original(module: str, name: str) -> Any:

@@ -4,22 +4,19 @@ from __future__ import annotations
 
 import asyncio
 import math
-import sys
 from datetime import datetime
-from functools import partial
-from typing import TYPE_CHECKING, NoReturn
+from typing import NoReturn, cast
 
+from ._canceller import Canceller
 from ._child import Child
 from ._errors import InvalidRequestError, LockError, LockLostError
 from ._operations import JobRequest
-from ._options import seconds
+from ._options import Duration, in_seconds, seconds
 from ._request import Request
 from ._status import time_from
-from ._tasks import call_in_loop, require_asyncio
+from ._tasks import require_asyncio
+from ._typing import Self
 from ._warnings import enter_block
-
-if TYPE_CHECKING:
-    from typing_extensions import Self
 
 
 class Lease:
@@ -28,7 +25,7 @@ class Lease:
     def __init__(self, child: Child, request: Request) -> None:
         self._child = child
         self._request = request
-        self._canceller: _Canceller | None = None
+        self._canceller: Canceller | None = None
 
     @property
     def token(self) -> int:
@@ -59,16 +56,25 @@ class Lease:
         """Raises LockLostError or LockReleasedError unless the locks are held. It does not ask the store."""
         self._child.check(self._request)
 
-    def wait_lost(self, timeout: float | None = None) -> bool:
-        """Waits until the lease is lost, and returns True. It does not release.
+    def wait_lost(self, timeout: Duration | None = None) -> bool:
+        """Waits until the work has to end: at a loss, a release, or the stop of a term's campaign. It does not release.
 
-        Returns False after `timeout` seconds, after a release, and in a term after `Campaign.stop()`.
+        With a timeout above zero, it returns False only when that has passed. So this loop ends in all three cases:
+        `while not lease.wait_lost(timeout=1): work()`. With no timeout or with 0, only a loss gives True.
         """
-        return self._child.wait_lost(self._request, _limit(timeout))
+        limit = _limit(timeout)
+        is_lost = self._child.wait_lost(self._request, limit)
+        return is_lost or self._ends_loop(limit)
 
-    async def wait_lost_async(self, timeout: float | None = None) -> bool:
+    async def wait_lost_async(self, timeout: Duration | None = None) -> bool:
         """Like `wait_lost`. Inside `async with`, the loss also cancels the task."""
-        return await self._child.wait_lost_async(self._request, _limit(timeout))
+        limit = _limit(timeout)
+        is_lost = await self._child.wait_lost_async(self._request, limit)
+        return is_lost or self._ends_loop(limit)
+
+    def _ends_loop(self, limit: float) -> bool:
+        """After a stop or a release, each wait returns at once. A loop that is paced by the timeout would then spin."""
+        return 0 < limit < math.inf and self._request.work_should_end
 
     def release(self) -> None:
         """Releases the locks. The first call raises LockLostError if they were lost; later calls do nothing."""
@@ -107,13 +113,12 @@ class Lease:
         self._cancel_task_on_loss()
         return self
 
-    def _cancel_task_on_loss(self) -> None:
+    def _cancel_task_on_loss(self, *, on_stop: bool = False) -> Canceller:
         if self._canceller is not None:
-            message = "This lease is already in an 'async with' block. Use check() in other tasks."
+            message = "This lease is already in an 'async with' block, or in run_async(). Use check() in other tasks."
             raise self._request.named(InvalidRequestError(message))
-        task = asyncio.current_task()
-        if task is not None:
-            self._canceller = _Canceller(task, self._request)
+        self._canceller = Canceller(asyncio.current_task(), self._request, on_stop=on_stop)
+        return self._canceller
 
     async def __aexit__(self, kind: object, raised: BaseException | None, traceback: object) -> None:
         if isinstance(raised, GeneratorExit):  # A coroutine that is being closed cannot wait.
@@ -130,7 +135,7 @@ class Lease:
 
 
 class Run(Lease):
-    """The lease of a job that is due. Only the end of its block releases it, since that tells how the job has ended."""
+    """The lease of a job that is due. Only the end of the job's function or block releases it, and records the result."""
 
     _request: JobRequest
 
@@ -166,12 +171,26 @@ class Run(Lease):
             self._refuse_release()
 
     def _refuse_release(self) -> NoReturn:
-        message = "Only the end of the once() block releases a run, since it records the result. Leave the block instead."
+        message = "Only the end of the job releases a run, since it records the result. Leave the block or function instead."
         raise self._request.named(InvalidRequestError(message))
 
 
-def _limit(timeout: float | None) -> float:
-    return math.inf if timeout is None else seconds("timeout", timeout)
+class PeriodRun(Run):
+    """The run of a job with `each` or `per`, which always has a period."""
+
+    @property
+    def period_start(self) -> datetime:
+        """The start of the period by the store's clock, with the offset of the job's zone."""
+        return cast(datetime, super().period_start)
+
+    @property
+    def period_end(self) -> datetime:
+        """The start of the next period."""
+        return cast(datetime, super().period_end)
+
+
+def _limit(timeout: Duration | None) -> float:
+    return math.inf if timeout is None else seconds("timeout", in_seconds(timeout))
 
 
 def _replaces(error: LockError, raised: BaseException | None) -> bool:
@@ -179,30 +198,3 @@ def _replaces(error: LockError, raised: BaseException | None) -> bool:
     if raised is None:
         return True
     return isinstance(error, LockLostError) and isinstance(raised, Exception) and not isinstance(raised, LockLostError)
-
-
-class _Canceller:
-    """Cancels a task once, if its lease is lost before the release."""
-
-    def __init__(self, task: asyncio.Task[object], request: Request) -> None:
-        self._task = task
-        self._request = request
-        self._cancelled = False
-        if sys.version_info >= (3, 11):
-            self._earlier_cancellations = task.cancelling()
-        request.bind(task)
-        # A callback runs while the task is suspended, so the cancellation arrives inside the block.
-        request.on_change(partial(call_in_loop, task.get_loop(), self._cancel_if_lost))
-        if request.error is not None:
-            request.wake()
-
-    def _cancel_if_lost(self) -> None:
-        if self._request.error is not None and self._request.in_use and not self._cancelled:
-            self._cancelled = self._task.cancel(str(self._request.error))
-
-    def undo(self) -> bool:
-        """Returns whether the loss, and nothing else, has cancelled the task."""
-        self._request.bind(None)
-        if sys.version_info >= (3, 11) and self._cancelled:
-            return self._task.uncancel() <= self._earlier_cancellations
-        return self._cancelled

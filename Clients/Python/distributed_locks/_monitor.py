@@ -129,7 +129,7 @@ class MonitorThread:
             connection.read()
             connection.check_input()
             if connection.closing:
-                connection.fail_waits(LocksClosedError())
+                connection.handle_close()
             if not connection.ready:
                 self._watch_start(process, elapsed)
             for request in list(connection.requests.values()):

@@ -3,12 +3,18 @@
 from __future__ import annotations
 
 import math
+from collections.abc import Mapping
 from typing import Any, Literal
 
 from ._errors import LocksClosedError
+from ._options import Name, Names, encode_fields
 from ._request import START_TIMEOUT, Request
 
 Outcome = Literal["not_started", "succeeded", "failed"]
+
+_DEFAULT_TTL_SECONDS = 30.0
+# A store frees the lock of a dead holder a little after its lease: ZooKeeper by up to a tick, which is 2 s by default.
+_LEASE_MARGIN_SECONDS = 5.0
 
 
 class JobRequest(Request):
@@ -20,6 +26,33 @@ class JobRequest(Request):
     is_for_all_machines = True
     outcome: Outcome | None = "not_started"
     """None while the body runs: dlock counts a release without an outcome as an interruption."""
+
+    def __init__(self, name: Name, options: Mapping[str, Any], *, outlasts_dead_holder: bool = False) -> None:
+        """With `outlasts_dead_holder`, an at-least-once job without a timeout waits a little longer than a lease.
+
+        Otherwise the retry of a job that has crashed would find the lock busy, and be skipped.
+        """
+        self.given_options = options
+        timeout = options.get("timeout")
+        super().__init__(name, {**options, "timeout": 0 if timeout is None else timeout})
+        self._waits_for_lease = outlasts_dead_holder and timeout is None and options.get("guarantee") == "at_least_once"
+        if self._waits_for_lease:
+            self._wait_for_lease(self.options.get("ttl") or _DEFAULT_TTL_SECONDS)
+
+    def use_session_timeout(self, seconds: float) -> None:
+        if self._waits_for_lease:
+            self._wait_for_lease(seconds)
+
+    def _wait_for_lease(self, seconds: float) -> None:
+        self.options = {**self.options, "timeout": seconds + _LEASE_MARGIN_SECONDS}
+        self._fields = self._encode(self.names)
+        self._seconds_to_answer = self._answer_timeout()
+
+    def _encode(self, names: Names) -> bytes:
+        options = self.options
+        if options["timeout"] == math.inf:  # For dlock, no timeout means no limit.
+            options = {**options, "timeout": None}
+        return encode_fields(names, options, self.option_names)
 
     def release_line(self) -> bytes:
         if self.outcome is None:
@@ -45,6 +78,10 @@ class TermRequest(Request):
         self.asked_to_end = True
         if self.waiting:
             self.fail(LocksClosedError("The campaign was stopped."))
+        self.wake()
+
+    def handle_close(self) -> None:
+        self.asked_to_end = True
         self.wake()
 
 

@@ -8,22 +8,24 @@ from __future__ import annotations
 import json
 import reprlib
 from collections.abc import Callable, Mapping, Sequence
-from datetime import datetime
-from typing import Literal, TypedDict, Union
+from datetime import datetime, timedelta, timezone, tzinfo
+from typing import Any, Literal, TypedDict, Union
 
 from ._errors import InvalidRequestError
 
 Name = Union[str, bytes]
 Names = Union[str, bytes, Sequence[Name]]
+Duration = Union[float, timedelta]
 
 _MAX_BYTES = 2**20 - 128  # The rest of the line is for `op`, `id` and `clock`.
 _MAX_NUMBER = 2**53
+_DURATIONS = ("timeout", "ttl", "hold_at_most", "per")
 _ENCODER = json.JSONEncoder(ensure_ascii=False, separators=(",", ":"))
 
 
 class TryOptions(TypedDict, total=False):
-    ttl: float | None
-    hold_at_most: float | None
+    ttl: Duration | None
+    hold_at_most: Duration | None
     shared: bool | None
     permits: int | None
     one_of: Sequence[str] | None
@@ -33,23 +35,37 @@ class TryOptions(TypedDict, total=False):
 
 
 class Options(TryOptions, total=False):
-    timeout: float | None
+    timeout: Duration | None
 
 
 class LeadOptions(TypedDict, total=False):
-    ttl: float | None
+    ttl: Duration | None
     label: str | None
 
 
-class OnceOptions(LeadOptions, total=False):
+class PeriodOptions(LeadOptions, total=False):
     each: Literal["hour", "day", "week", "month"] | None
-    zone: str | None
-    per: float | None
+    zone: str | tzinfo | None
+    per: Duration | None
     start: datetime | None
-    slot: str | None
     guarantee: Literal["at_most_once", "at_least_once"] | None
-    timeout: float | None
-    hold_at_most: float | None
+    timeout: Duration | None
+    hold_at_most: Duration | None
+
+
+class OnceOptions(PeriodOptions, total=False):
+    slot: str | None
+
+
+def in_seconds(value: object) -> object:
+    return value.total_seconds() if isinstance(value, timedelta) else value
+
+
+def with_seconds(options: Mapping[str, Any]) -> Mapping[str, Any]:
+    """Replaces each `timedelta` by its seconds."""
+    if not options:
+        return options
+    return {option: in_seconds(value) if option in _DURATIONS else value for option, value in options.items()}
 
 
 def _shown(value: object) -> str:
@@ -94,6 +110,15 @@ def _time(option: str, value: object) -> float:
     return value.timestamp()
 
 
+def _zone(option: str, value: object) -> str:
+    if value is timezone.utc:
+        return "UTC"
+    name = getattr(value, "key", None) if isinstance(value, tzinfo) else value
+    if not isinstance(name, str):
+        raise InvalidRequestError(f"{option} must be a name such as 'Europe/Berlin', or its ZoneInfo; not {_shown(value)}.")
+    return name
+
+
 def _name(name: object) -> object:
     if isinstance(name, str):
         return name
@@ -113,7 +138,7 @@ _FIELDS: dict[str, tuple[str, Callable[[str, object], object]]] = {
     "pick": ("pick", _text),
     "label": ("label", _text),
     "each": ("each", _text),
-    "zone": ("zone", _text),
+    "zone": ("zone", _zone),
     "per": ("per_seconds", seconds),
     "start": ("from_seconds", _time),
     "slot": ("slot", _text),

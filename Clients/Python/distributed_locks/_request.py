@@ -22,7 +22,7 @@ from collections.abc import Callable, Mapping
 from typing import Any, TypeVar
 
 from ._errors import DlockError, InvalidRequestError, LockError, LockLostError, error_from
-from ._options import Names, encode_fields, encode_options, name_bytes, name_tuple, with_option_names
+from ._options import Names, encode_fields, encode_options, name_bytes, name_tuple, with_option_names, with_seconds
 
 # How many seconds dlock may take before it counts as stopped.
 ANSWER_TIMEOUT = 15.0
@@ -65,7 +65,7 @@ class Request:
     def __init__(self, names: Names, options: Mapping[str, Any]) -> None:
         self.id = next(_ids)
         self.names = name_tuple(names)
-        self.options = options
+        self.options = with_seconds(options)
         try:
             self._fields = self._encode(names)
         except InvalidRequestError as error:
@@ -98,6 +98,10 @@ class Request:
     @property
     def held(self) -> bool:
         return self._phase is _HELD and not self.abandoned
+
+    @property
+    def work_should_end(self) -> bool:
+        return self.asked_to_end or not self.held
 
     @property
     def waiting(self) -> bool:
@@ -138,6 +142,12 @@ class Request:
     def is_recording(self, now: float) -> bool:
         """Whether the answer to the release can rightly be late: dlock retries recording a job's run while the lease lasts."""
         return False
+
+    def use_session_timeout(self, seconds: float) -> None:
+        """Called before the request is sent, if the store has a session whose timeout replaces `ttl`."""
+
+    def handle_close(self) -> None:
+        """Called, possibly more than once, when the program has closed its `Locks`."""
 
     def first_line(self, clock: float) -> bytes:
         return b'{"op":"%b","id":%d,"clock":%.6f,%b}\n' % (self.op.encode(), self.id, clock, self._fields)

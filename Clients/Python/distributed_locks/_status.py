@@ -1,10 +1,12 @@
-"""What `Locks.status` returns. A value that the store does not know is None."""
+"""What `Locks.status` and a skipped job return. A value that the store does not know is None."""
 
 from __future__ import annotations
 
 from dataclasses import dataclass
 from datetime import datetime
-from typing import Any
+from typing import Any, Literal
+
+SkipReason = Literal["already_done", "busy"]
 
 
 @dataclass(frozen=True)
@@ -60,15 +62,38 @@ class LockStatus:
     last_run: LastRun | None = None
 
 
+class Skipped(str):
+    """What a function under `@locks.once(...)` returns in place of its result, if it has not run.
+
+    It is false. It is also a string, such as "skipped: busy", so that a task queue can store it as JSON.
+    """
+
+    reason: SkipReason
+    """`already_done` if the slot has its run, which may have failed or may still run. `busy` if another has the lock."""
+    last_run: LastRun | None
+    """The run that has used up the slot. None if the lock was busy."""
+
+    def __bool__(self) -> Literal[False]:
+        return False
+
+
+def skipped_from(answer: dict[str, Any]) -> Skipped:
+    run = answer.get("already_done")
+    reason: SkipReason = "busy" if run is None else "already_done"
+    skipped = Skipped(f"skipped: {reason}")
+    skipped.reason = reason
+    skipped.last_run = _last_run(run)
+    return skipped
+
+
 def status_from(name: str | bytes, members: dict[str, Any]) -> LockStatus:
-    last_run = members.get("last_run")
     return LockStatus(
         name=name,
         held=members["held"],
         holders=tuple(map(_participant, members["holders"])),
         waiters=tuple(map(_participant, members["waiters"])),
         server=members.get("server"),
-        last_run=None if last_run is None else LastRun(**_known(LastRun, last_run)),
+        last_run=_last_run(members.get("last_run")),
     )
 
 
@@ -89,6 +114,10 @@ _CONVERSIONS: dict[str, Any] = {
     "began": time_from,
     "ended": time_from,
 }
+
+
+def _last_run(members: dict[str, Any] | None) -> LastRun | None:
+    return None if members is None else LastRun(**_known(LastRun, members))
 
 
 def _participant(members: dict[str, Any]) -> Participant:

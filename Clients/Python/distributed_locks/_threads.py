@@ -53,7 +53,8 @@ class WaitingThreads:
             remaining = until - clock()
             if sleep is None or remaining <= 0:
                 return
-            sleep(min(TICK_SECONDS, remaining))
+            if not request.answered:  # A signal handler may have answered it in `_next_sleep`, before it could be woken.
+                sleep(min(TICK_SECONDS, remaining))
             has_slept = True
         for line in self._lines.values():
             line.close_in_fork()

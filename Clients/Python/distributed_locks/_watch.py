@@ -17,7 +17,7 @@ class Watch:
 
     @property
     def answered(self) -> bool:
-        return self._timed_out or self.request.asked_to_end or not self.request.held
+        return self._timed_out or self.request.work_should_end
 
     def begin(self) -> None:
         self.request.observers.add(self.wake)

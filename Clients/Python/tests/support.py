@@ -114,6 +114,11 @@ class LocksTest(unittest.TestCase):
         self.addCleanup(self.threads.shutdown)
         self.locks = self.open(self.dlock)
         self.rival = self.open(DLOCK)
+        self.forget_warnings()
+
+    def forget_warnings(self):
+        """Lets the warnings come again that a process gets only once."""
+        self.patch("_warnings._given_topics", set())
 
     def open(self, dlock, store=None):
         locks = Locks(store or self.store, dlock=dlock)
@@ -160,6 +165,15 @@ class LocksTest(unittest.TestCase):
 
     def wait_for_waiters(self, name, count):
         wait_until(lambda: len(self.status(name)["waiters"]) == count)
+
+    @contextmanager
+    def held_by_rival(self, name):
+        """Unlike a block of `rival`, it causes no warning that this thread waits for itself."""
+        lease = self.rival.acquire(name)
+        try:
+            yield
+        finally:
+            lease.release()
 
     def assert_held(self, name):
         self.assertIsNone(self.rival.try_acquire(name))

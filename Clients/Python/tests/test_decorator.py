@@ -1,11 +1,12 @@
 import asyncio
+import functools
 import inspect
 from contextlib import contextmanager
 
 from distributed_locks import InvalidRequestError, LockBusyError, LockLostError
 from distributed_locks.testing import simulate_loss
 
-from .support import LocksTest
+from .support import LocksTest, recorded_warnings
 from .test_asyncio import for_ever, in_loop
 
 
@@ -73,3 +74,66 @@ class DecoratorTests(LocksTest):
         for other in (dict, staticmethod(print), property(print)):
             self.assertRaisesRegex(InvalidRequestError, "decorates functions", decorate, other)
         self.assertRaisesRegex(InvalidRequestError, "returned a coroutine", decorate(lambda: for_ever()))
+
+    def test_the_wrapper_has_the_parameters_of_the_function(self):
+        def work(first, second=2, /, third=3, *rest, fourth, fifth=5, **others):
+            return first, second, third, rest, fourth, fifth, others
+
+        locked = self.locks.lock("a", timeout=0)(work)
+        self.assertEqual(inspect.getfullargspec(locked), inspect.getfullargspec(work))
+        self.assertEqual(locked(1, fourth=4, first=0), work(1, fourth=4, first=0))
+        self.assertEqual(locked(*range(5), fourth=4, fifth=6), work(*range(5), fourth=4, fifth=6))
+        with self.rival.lock("a"):
+            self.assertRaisesRegex(TypeError, "fourth", locked, 1)
+
+    def test_a_decorator_that_adds_an_argument_keeps_its_own_parameters(self):
+        def with_session(function):
+            @functools.wraps(function)
+            def call(*arguments):
+                return function("session", *arguments)
+
+            return call
+
+        def work(session, number):
+            return session, number
+
+        lock = self.locks.lock("a")
+        for decorated in (lock(with_session(work)), with_session(lock(work))):
+            self.assertEqual(decorated(1), ("session", 1))
+            self.assertEqual(inspect.getfullargspec(decorated).args, [])
+            self.assertEqual(inspect.signature(decorated), inspect.signature(work))
+
+    def warnings_of(self, action, *arguments):
+        self.forget_warnings()
+        with recorded_warnings() as caught:
+            action(*arguments)
+            action(*arguments)
+        return caught
+
+    def test_a_decorator_above_that_of_a_task_queue_warns_once(self):
+        class Task:
+            def __call__(self):
+                pass
+
+            def method(self):
+                pass
+
+        for decorate in (self.locks.lock("a"), self.locks.once("a", slot="1")):
+            [warning] = self.warnings_of(decorate, Task())
+            self.assertRegex(warning, f"^{__file__}:.*directly above the 'def'")
+            for function in (print, Task().method, functools.partial(print), functools.cache(print)):
+                self.assertEqual(self.warnings_of(decorate, function), [])
+
+    def test_a_result_whose_work_runs_after_the_release_warns_once(self):
+        async def start_task():
+            return asyncio.create_task(for_ever())
+
+        lock = self.locks.lock("a")
+        finished = self.threads.submit(int)
+        finished.result()
+        [warning] = self.warnings_of(lock(lambda: (row for row in [1])))
+        self.assertRegex(warning, f"^{__file__}:.*unfinished generator")
+        [warning] = self.warnings_of(lambda: asyncio.run(lock(start_task)()))
+        self.assertIn("unfinished Task", warning)
+        self.assertEqual(self.warnings_of(lock(lambda: finished)), [])
+        self.assertEqual(self.warnings_of(lock(lambda: iter([1]))), [])

@@ -88,7 +88,7 @@ class LeadTests(LocksTest):
         self.assertEqual(caught, [f"The leadership of 'a' was lost ({why}); campaigning again." for why in ("revoked", "dlock_ended")])
 
     def test_a_standby_survives_the_death_of_dlock_but_not_a_missing_one(self):
-        self.patch("_campaign._RESTART_SECONDS", 0)
+        self.patch("_candidate._RESTART_SECONDS", 0)
         with recorded_warnings() as caught:
             with self.rival.lock("a"):
                 standby = self.threads.submit(first_token, self.locks.lead("a"))
@@ -150,8 +150,8 @@ class LeadTests(LocksTest):
 
     def test_mistakes_are_refused_at_the_call(self):
         self.assertRaisesRegex(InvalidRequestError, "no option 'timeout'", self.locks.lead, "a", timeout=1)
-        self.assertRaisesRegex(InvalidRequestError, "for term in", self.locks.lead("a"), print)
-        with self.assertRaisesRegex(InvalidRequestError, "for term in"), self.locks.lead("a"):
+        self.assertRaisesRegex(InvalidRequestError, r"\.run\(function\)", self.locks.lead("a"), print)
+        with self.assertRaisesRegex(InvalidRequestError, r"\.run\(function\)"), self.locks.lead("a"):
             pass
         self.assertRaisesRegex(InvalidRequestError, '"ttl"', first_token, self.locks.lead("a", ttl=0))
 

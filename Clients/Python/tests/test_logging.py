@@ -4,9 +4,9 @@ import socket
 import threading
 
 from distributed_locks import LockLostError, LocksClosedError
-from distributed_locks._log import _MAX_WARNINGS, warn
+from distributed_locks._log import _MAX_MESSAGES, warn
 
-from .support import DLOCK, WAIT, LocksTest, log_handler, recorded_warnings, wait_until
+from .support import DLOCK, WAIT, LocksTest, log_handler, recorded_warnings, wait_for_warnings, wait_until
 
 
 class LoggingTests(LocksTest):
@@ -26,6 +26,24 @@ class LoggingTests(LocksTest):
             self.assertRaises(LocksClosedError, waiter.result)
         self.assertEqual((records[0].name, records[0].levelname), ("distributed_locks", "WARNING"))
         self.assertIn("store", records[0].getMessage())
+
+    def test_terms_and_jobs_are_logged_as_information(self):
+        with self.assertLogs("distributed_locks", "INFO") as logs:
+            for term in self.locks.lead("100%s"):
+                token = term.token
+                break
+            job = self.locks.once("job", slot="1")(lambda: None)
+            job()
+            job()
+            wait_for_warnings()
+        expected = [
+            f"This process leads '100%s', in term {token}.",
+            "This process no longer leads '100%s'.",
+            "The job 'job' runs.",
+            "The job 'job' is skipped (already_done).",
+        ]
+        self.assertEqual([record.getMessage() for record in logs.records], expected)
+        self.assertEqual([(record.levelname, record.msg) for record in logs.records], [("INFO", text) for text in expected])
 
     def test_a_handler_that_waits_for_a_lock_delays_no_call_and_no_deadline(self):
         messages = []
@@ -61,16 +79,16 @@ class LoggingTests(LocksTest):
         with recorded_warnings() as caught, log_handler(lambda record: gate.wait(WAIT)):
             warn("first")
             wait_until(lambda: caught)
-            for number in range(2 * _MAX_WARNINGS):
+            for number in range(2 * _MAX_MESSAGES):
                 warn(str(number))
             gate.set()
-        self.assertEqual(caught[1:], [str(number) for number in range(_MAX_WARNINGS, 2 * _MAX_WARNINGS)])
+        self.assertEqual(caught[1:], [str(number) for number in range(_MAX_MESSAGES, 2 * _MAX_MESSAGES)])
 
     def test_the_exit_delivers_waiting_warnings_but_a_fork_does_not(self):
         words = self.run_program("""
             import logging
             logging.basicConfig(stream=sys.stdout, format="%(message)s")
-            sys.modules["distributed_locks._log"].current_log().add("late")
+            sys.modules["distributed_locks._log"].current_log().add(logging.WARNING, "late")
             if os.fork() != 0:
                 os.wait()
         """)

@@ -8,8 +8,8 @@ import errno
 import os
 import pickle
 import subprocess
+import sys
 from contextlib import ExitStack, suppress
-from datetime import timedelta
 from unittest import mock
 
 from distributed_locks import DlockError, InvalidRequestError, LockError, Locks, LockTimeoutError
@@ -58,7 +58,7 @@ class ErrorTests(LocksTest):
 
     def test_an_error_names_the_option_and_the_value_that_the_caller_wrote(self):
         self.assertIn('"hold_at_most" must', str(self.error_of(self.locks.acquire, "a", hold_at_most=0)))
-        self.assertRegex(str(self.error_of(self.locks.acquire, "a", ttl=timedelta(1))), "ttl must .*timedelta")
+        self.assertRegex(str(self.error_of(self.locks.acquire, "a", ttl="5m")), "ttl must .*'5m'")
 
     def test_a_wrong_url_is_blamed_on_its_source(self):
         message = str(self.error_of(self.open(DLOCK, "nonsense://x").acquire, "a"))
@@ -146,6 +146,46 @@ class NestingTests(LocksTest):
         self.assertEqual(files_of(caught), [__file__])
 
 
+class JobMistakeTests(LocksTest):
+    def run_job(self, name, **options):
+        with self.locks.once(name, slot="1", **options) as run:
+            return bool(run)
+
+    def test_a_job_inside_a_block_of_its_name_warns_once(self):
+        with recorded_warnings() as caught, self.locks.lock("a"):
+            self.assertTrue(self.run_job("b"))
+            self.assertFalse(self.threads.submit(self.run_job, "a").result())
+            wait_for_warnings()
+            self.assertEqual(caught, [])
+            self.assertEqual([self.run_job("a"), self.run_job("a")], [False, False])
+        self.assertEqual(files_of(caught), [__file__])
+        self.assertIn("an enclosing block", caught[0])
+
+    def test_a_job_with_the_name_of_the_election_warns_in_any_thread(self):
+        with recorded_warnings() as caught:
+            for _ in self.locks.lead("a"):
+                self.assertTrue(self.run_job("b"))
+                self.assertFalse(self.threads.submit(self.run_job, "a").result())
+                break
+        [warning] = caught
+        self.assertIn("'a' cannot run, since this process leads", warning)
+
+    def test_a_timeout_of_none_warns_once_and_does_not_wait(self):
+        with recorded_warnings() as caught, self.held_by_rival("a"):
+            for _ in range(2):
+                self.assertFalse(self.run_job("a", timeout=None))
+        self.assertEqual(files_of(caught), [__file__])
+        self.assertIn("math.inf", caught[0])
+
+    def test_an_exit_in_a_job_is_a_failure_and_warns_if_its_code_means_success(self):
+        for code, warnings in [(0, 1), (None, 1), (3, 0), ("failed", 0)]:
+            self.forget_warnings()
+            with recorded_warnings() as caught, self.assertRaises(SystemExit), self.locks.once(str(code), slot="1"):
+                sys.exit(code)
+            self.assertEqual(len(caught), warnings, code)
+            self.assertEqual(self.locks.status(str(code)).last_run.exit_code, 1)
+
+
 def take_lock(locks):
     locks.acquire("a").release()
 
@@ -172,8 +212,7 @@ class DefaultStoreTests(LocksTest):
         field = ',"default_store":true' if is_default else ""
         hello = f"""echo '{{"event":"hello","protocol":1,"ops":["once","lead"]{field}}}'"""
         dlock = self.script("fake-hello", f'{hello}; DLOCK_STORE={self.store} exec {DLOCK} "$@"')
-        self.patch("_warnings._has_warned_of_store", False)
-        self.patch("_warnings._has_warned_of_local_work", False)
+        self.forget_warnings()
         with recorded_warnings() as caught:
             for use in uses:
                 with Locks(*arguments, dlock=dlock) as locks:

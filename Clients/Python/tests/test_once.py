@@ -10,9 +10,11 @@ signal handler could run.
 
 import asyncio
 import itertools
+import math
 from contextlib import suppress
 from datetime import datetime, timedelta, timezone
 from unittest import mock
+from zoneinfo import ZoneInfo
 
 from distributed_locks import InvalidRequestError, LockLostError
 from distributed_locks._request import Request
@@ -56,7 +58,7 @@ class OnceTests(LocksTest):
         self.locks.connect()
         # On a slow machine the period has begun before the calls, with the same result.
         start = datetime.now(timezone.utc).replace(microsecond=0) + timedelta(seconds=2)
-        for period_start, began in self.threads.map(run_job, ["a", "b"], [None, 0.001]):
+        for period_start, began in self.threads.map(run_job, ["a", "b"], [0, 0.001]):
             self.assertEqual(period_start, start)
             self.assertGreaterEqual(began, start)
 
@@ -92,7 +94,7 @@ class OnceTests(LocksTest):
 
     def test_a_busy_lock_is_no_error_and_uses_up_nothing(self):
         lease = self.rival.acquire("a")
-        for timeout in (None, 0.01):
+        for timeout in (0, 0.01):
             with self.locks.once("a", slot="1", timeout=timeout) as run:
                 self.assertIsNone(run)
         lease.release()
@@ -139,10 +141,45 @@ class OnceTests(LocksTest):
         self.assertRaisesRegex(InvalidRequestError, "one name", self.locks.once, ["a", "b"], slot="1")
         self.assertIsNone(self.locks.status("a").last_run)
 
-    def test_a_use_without_a_block_is_refused(self):
-        scope = self.locks.once("a", slot="1")
-        self.assertRaisesRegex(InvalidRequestError, "no decorator", scope, print)
-        self.assertRaisesRegex(InvalidRequestError, "if run:", bool, scope)
+    def test_a_use_as_a_condition_is_refused(self):
+        self.assertRaisesRegex(InvalidRequestError, "@locks.once", bool, self.locks.once("a", slot="1"))
+
+    def test_the_scope_says_why_its_job_was_skipped(self):
+        def reason():
+            job = self.locks.once("a", slot="1")
+            with job:
+                return job.reason
+
+        with self.held_by_rival("a"):
+            self.assertEqual(reason(), "busy")
+        self.assertEqual([reason(), reason()], [None, "already_done"])
+
+    def test_an_infinite_timeout_waits_for_the_holder(self):
+        def job():
+            with self.locks.once("a", slot="1", timeout=math.inf) as run:
+                return bool(run)
+
+        with self.rival.lock("a"):
+            waiter = self.threads.submit(job)
+            self.wait_for_waiters("a", 1)
+        self.assertTrue(waiter.result())
+
+    def test_times_can_be_timedeltas_and_a_zone_can_be_an_object(self):
+        minute = timedelta(minutes=1)
+        start = datetime.now(timezone.utc).replace(microsecond=0) - minute
+        with self.locks.once("a", per=timedelta(days=2), start=start, timeout=minute, ttl=minute, hold_at_most=minute) as run:
+            self.assertEqual(run.period_end - run.period_start, timedelta(days=2))
+            self.assertFalse(run.wait_lost(timedelta(milliseconds=1)))
+        for zone, offset in [(ZoneInfo("Asia/Kolkata"), timedelta(hours=5.5)), (timezone.utc, timedelta(0))]:
+            with self.locks.once(str(zone), each="month", zone=zone) as run:
+                self.assertEqual(run.period_start.utcoffset(), offset)
+        self.assertRaisesRegex(InvalidRequestError, "or its ZoneInfo", self.locks.once, "b", each="day", zone=timezone(minute))
+
+    def test_a_job_that_is_due_runs_right_after_a_lost_run(self):
+        for slot in range(10):
+            with self.assertRaises(LockLostError), self.locks.once("a", slot=str(slot)) as run:
+                self.assertTrue(run)
+                simulate_loss(self.locks, "a")
 
     def test_an_interrupt_at_any_step_leaks_no_lock_and_records_no_false_success(self):
         self.patch("_monitor.TICK_SECONDS", 0.01)

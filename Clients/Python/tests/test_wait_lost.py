@@ -1,6 +1,6 @@
 """Waiting for the loss of a lease, and simulating a loss in a test.
 
-`wait_lost` returns True at a loss, and False at a release or its timeout; every waiter must be woken. A request's
+`wait_lost` returns True at a loss, and False at its timeout; every waiter must be woken, also by a release. A request's
 `observers` are these waiters. The child is the `dlock serve` process that holds the locks, and the monitor is the client's
 background thread. `stop_ticks` turns off polls that would hide a missed wake-up.
 """
@@ -11,7 +11,7 @@ import subprocess
 from distributed_locks import InvalidRequestError, LockLostError
 from distributed_locks.testing import simulate_loss
 
-from .support import DLOCK, LocksTest, wait_until
+from .support import DLOCK, WAIT, LocksTest, wait_until
 from .test_asyncio import in_loop
 
 
@@ -45,6 +45,20 @@ class WaitLostTests(LocksTest):
             self.assert_results(waiters, False)
         release.result()
         self.assertFalse(lease.wait_lost())
+
+    def test_a_release_ends_a_loop_that_waits_with_a_timeout(self):
+        self.stop_ticks()
+        lease = self.locks.acquire("a")
+        waiters = [self.threads.submit(lease.wait_lost, WAIT), self.threads.submit(asyncio.run, lease.wait_lost_async(WAIT))]
+        wait_until(lambda: len(lease._request.observers) == len(waiters))
+        lease.release()
+        self.assert_results(waiters, True)
+        self.assertEqual([lease.wait_lost(timeout) for timeout in (WAIT, 0, None)], [True, False, False])
+
+    def test_a_close_does_not_end_the_work_under_a_plain_lock(self):
+        with self.locks.lock("a") as lease:
+            self.locks.close()
+            self.assertFalse(lease.wait_lost(0.01))
 
     def test_the_deadline_ends_the_wait_although_dlock_is_stopped(self):
         self.stop_ticks()

@@ -1,0 +1,134 @@
+"""Starts the child process, `dlock serve`, and sends requests to it. `Locks` adds the public methods."""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Callable
+from typing import TypeVar
+
+from ._child import CANNOT_ACQUIRE, Child
+from ._errors import DlockError, InvalidRequestError, LockError, LocksClosedError, cannot_open
+from ._operations import JobRequest
+from ._process import current_process, in_uwsgi_master
+from ._program import Program
+from ._request import Request
+from ._tasks import require_asyncio
+from ._uwsgi import MasterChild
+from ._warnings import (
+    waits_for_own_block,
+    warn_if_job_is_blocked,
+    warn_of_default_store,
+    warn_of_local_work,
+    warn_of_own_block,
+)
+
+_Request = TypeVar("_Request", bound=Request)
+_Result = TypeVar("_Result")
+
+
+class Client:
+    """Has one child at a time: a new one replaces a child that has died, or that belongs to the parent process.
+
+    Its members are private, since `Locks` inherits them. Scopes and campaigns use them too.
+    """
+
+    _child: Child | None = None
+    _has_warned_of_nesting = False
+
+    def __init__(self, program: Program, *, url_is_none: bool) -> None:
+        self._program = program
+        self._url_is_none = url_is_none
+        self._closed = False
+
+    def __getstate__(self) -> dict[str, object]:
+        """A copy, as multiprocessing makes one, starts its own child."""
+        return {**self.__dict__, "_child": None}
+
+    def __del__(self) -> None:
+        if self._child is not None:
+            self._child.close_soon()
+
+    def _send(self, request: _Request, result: Callable[[Child, _Request], _Result]) -> _Result:
+        """Waits for the grant or the answer. `result` runs where an interrupt still withdraws the request."""
+        child = self._child_for(request, blocks_thread=True)
+        try:
+            child.acquire(request)
+            self._warn_of_store(child, request)
+            return result(child, request)
+        except BaseException as error:
+            child.give_up(request, error)
+            raise
+
+    async def _send_async(self, request: _Request, result: Callable[[Child, _Request], _Result]) -> _Result:
+        require_asyncio(request)
+        child = self._child_for(request, blocks_thread=False)
+        try:
+            await child.acquire_async(request)
+            self._warn_of_store(child, request)
+            return result(child, request)
+        except BaseException as error:
+            child.give_up(request, error)
+            raise
+
+    def _child_for(self, request: Request, *, blocks_thread: bool) -> Child:
+        try:
+            child = self._running_child()
+        except LockError as error:
+            request.named(error)
+            raise
+        if not self._has_warned_of_nesting and waits_for_own_block(child, request, blocks_thread=blocks_thread):
+            self._has_warned_of_nesting = True
+            warn_of_own_block(request)
+        if isinstance(request, JobRequest):
+            warn_if_job_is_blocked(child, request, blocks_thread=blocks_thread)
+        return child
+
+    def _warn_of_store(self, child: Child, request: Request) -> None:
+        if not child.uses_default_store:
+            return
+        if self._url_is_none:
+            warn_of_default_store()
+        elif request.is_for_all_machines:
+            warn_of_local_work(request)
+
+    def _mark_closed(self) -> Child | None:
+        with current_process().opening:
+            self._closed = True
+            return self._child
+
+    def _running_child(self) -> Child:
+        known = self._child
+        if known is not None and known.is_usable():
+            return known
+        if sys.is_finalizing():  # No thread can start any more.
+            raise InvalidRequestError(CANNOT_ACQUIRE)
+        with current_process().opening:
+            if self._closed:
+                raise LocksClosedError()
+            if self._child is not None and self._child is not known:
+                return self._child
+            try:
+                return self._start_child()
+            except (OSError, RuntimeError) as error:
+                raise _start_failure(error) from error
+
+    def _start_child(self) -> Child:
+        child = MasterChild(self._program) if in_uwsgi_master() else Child(self._program)
+        try:
+            child.start()
+            self._child = child
+            if self._closed:  # By a signal handler.
+                raise LocksClosedError()
+        except BaseException:
+            child.close_soon()
+            raise
+        return child
+
+
+def _start_failure(error: OSError | RuntimeError) -> DlockError:
+    if "interpreter shutdown" in str(error):
+        return DlockError(
+            "dlock cannot be started: this version of Python starts no thread once the main thread has ended. "
+            "Make a first request before that."
+        )
+    return cannot_open(error)

@@ -1,0 +1,278 @@
+"""A leader's function, with `Campaign.run` and `run_async`; and what tells any leader to end its work.
+
+`locks` and `rival` are two clients of one store. `stop_ticks` turns off polls that would hide a missed wake-up.
+"""
+
+import asyncio
+import threading
+import unittest
+from unittest import mock
+
+from distributed_locks import InvalidRequestError, LockLostError, LocksClosedError
+from distributed_locks._pauses import TermPauses
+from distributed_locks._threads import _Line
+from distributed_locks.testing import simulate_loss
+
+from .support import WAIT, LocksTest, log_handler, recorded_warnings, wait_until
+from .test_asyncio import for_ever, in_loop
+from .test_lead import pause_garbage_collection
+
+
+class RunTests(LocksTest):
+    def test_the_campaign_survives_losses_and_ends_on_stop(self):
+        campaign = self.locks.lead("a")
+        tokens = []
+
+        def lead(term):
+            tokens.append(term.token)
+            if len(tokens) == 4:
+                campaign.stop()
+                self.assertTrue(term.wait_lost(WAIT))
+                self.assert_held("a")
+                return
+            simulate_loss(self.locks, "a")
+            if len(tokens) == 1:
+                term.check()
+            if len(tokens) == 2:
+                raise KeyError("The cleanup has failed.")
+
+        records = []
+        with log_handler(records.append):
+            campaign.run(lead)
+        self.assertEqual(tokens, sorted(set(tokens)))
+        self.assertEqual([record.exc_info and record.exc_info[0] for record in records], [None, KeyError, None])
+        self.rival.try_acquire("a").release()
+
+    def test_an_error_without_a_loss_releases_the_term_and_ends_the_campaign(self):
+        pause_garbage_collection(self)
+
+        def lose_another_lock(term):
+            with self.locks.lock("b"):
+                simulate_loss(self.locks, "b")
+
+        def interrupt(term):
+            raise KeyboardInterrupt
+
+        for function, expected in [(lose_another_lock, LockLostError), (interrupt, KeyboardInterrupt)]:
+            error = self.threads.submit(self.locks.lead("a").run, function).exception()
+            self.assertIsInstance(error, expected)
+            self.assert_becomes_free("a")
+
+    def test_a_function_that_cannot_lead_is_refused_in_a_standby(self):
+        def generator(term):
+            yield
+
+        async def coroutine(term):
+            pass
+
+        campaign = self.locks.lead("a")
+        mistakes = [
+            (lambda: None, "must take one argument"),
+            (generator, "is a generator"),
+            (coroutine, "run_async"),
+            (coroutine(None), "without calling it"),
+        ]
+        with self.rival.acquire("a"):
+            for function, message in mistakes:
+                self.assertRaisesRegex(InvalidRequestError, message, campaign.run, function)
+        self.assertRaisesRegex(InvalidRequestError, "run_async", campaign.run, lambda term: coroutine(term))
+        with recorded_warnings():
+            self.assertRaisesRegex(InvalidRequestError, "async function", asyncio.run, campaign.run_async(lambda term: None))
+        self.assert_becomes_free("a")
+
+
+class AsyncRunTests(LocksTest):
+    @in_loop
+    async def test_a_loss_and_a_stop_cancel_the_function_and_the_release_follows_its_cleanup(self):
+        self.stop_ticks()
+        campaign = self.locks.lead("a")
+        endings = [lambda: simulate_loss(self.locks, "a"), campaign.stop]
+        cleanups = []
+
+        async def lead(term):
+            self.threads.submit(endings.pop(0))
+            try:
+                await for_ever()
+            finally:
+                await asyncio.sleep(0.01)
+                cleanups.append(self.rival.status("a").holders[0].token == term.token)
+
+        with recorded_warnings() as caught:
+            await campaign.run_async(lead)
+        await asyncio.sleep(0)  # No cancellation is left over.
+        self.assertEqual((cleanups, len(caught)), ([True, True], 1))
+        self.rival.try_acquire("a").release()
+
+    @in_loop
+    async def test_a_close_cancels_the_function(self):
+        async def lead(term):
+            self.locks.close()
+            await for_ever()
+
+        with self.assertRaises(LocksClosedError):
+            await self.locks.lead("a").run_async(lead)
+        self.assert_becomes_free("a")
+
+    @in_loop
+    async def test_another_cancellation_passes_and_releases_the_term(self):
+        pause_garbage_collection(self)
+        leading = asyncio.Event()
+
+        async def lead(term):
+            leading.set()
+            await for_ever()
+
+        task = asyncio.create_task(self.locks.lead("a").run_async(lead))
+        await leading.wait()
+        task.cancel()
+        await asyncio.wait([task])
+        self.assertTrue(task.cancelled())
+        self.assert_becomes_free("a")
+
+    @in_loop
+    async def test_an_error_is_logged_although_nobody_has_awaited_the_task(self):
+        async def lead(term):
+            raise KeyError
+
+        records = []
+        with log_handler(records.append):
+            task = asyncio.create_task(self.locks.lead("a").run_async(lead))
+            await asyncio.wait([task])
+        self.assertEqual([record.exc_info[1] for record in records], [task.exception()])
+        self.rival.try_acquire("a").release()
+
+
+class StopTests(LocksTest):
+    def test_a_stop_and_a_close_end_the_waits_of_a_term(self):
+        self.stop_ticks()
+        campaign = self.locks.lead("a")
+        for terms, end in [(iter(campaign), campaign.stop), (iter(self.locks.lead("a")), self.locks.close)]:
+            term = next(terms)
+            waiters = [self.threads.submit(term.wait_lost, timeout) for timeout in (None, 10 * WAIT)]
+            waiters += [self.threads.submit(asyncio.run, term.wait_lost_async(timeout)) for timeout in (None, 10 * WAIT)]
+            wait_until(lambda term=term: len(term._request.observers) == 4)
+            end()
+            self.assertEqual([waiter.result() for waiter in waiters], [False, True, False, True])
+            self.assertFalse(term.wait_lost(0))
+            self.assert_held("a")
+            terms.close()
+
+    def test_a_close_in_a_signal_handler_that_has_interrupted_the_client_ends_the_wait(self):
+        self.stop_ticks()
+        for term in self.locks.lead("a"):
+            with self.locks._child._connection.mutex:
+                self.locks.close()
+            self.assertFalse(term.wait_lost())
+            break
+
+    def test_a_stop_in_a_signal_handler_just_before_the_sleep_is_not_missed(self):
+        self.stop_ticks()
+        campaign = self.locks.lead("a")
+        prepare_sleep = _Line.prepare_sleep
+
+        def stop_and_prepare(*arguments):
+            campaign.stop()
+            return prepare_sleep(*arguments)
+
+        for term in campaign:
+            with mock.patch.object(_Line, "prepare_sleep", stop_and_prepare):
+                self.assertFalse(term.wait_lost())
+
+    @in_loop
+    async def test_a_stop_does_not_cancel_a_block(self):
+        campaign = self.locks.lead("a")
+        async for term in campaign:
+            async with term:
+                campaign.stop()
+                await asyncio.sleep(0.01)
+                term.check()
+
+    def test_a_signal_handler_wakes_an_idle_event_loop(self):
+        """The loop has no timer, and a folder needs no renewal. So only the handler can wake it."""
+        words = self.run_program("""
+            import asyncio, selectors
+
+            class SignallingSelector(selectors.DefaultSelector):
+                def select(self, timeout=None):
+                    if timeout is None and is_waiting():
+                        os.kill(os.getpid(), signal.SIGTERM)
+                    return super().select(timeout)
+
+            async def stand_by():
+                async for term in campaign:
+                    pass
+
+            async def lead():
+                async for term in campaign:
+                    await term.wait_lost_async()
+
+            def is_waiting():
+                requests = locks._child._connection.requests.copy().values()
+                return any(request.observers or (request.waiting and rival_lease) for request in requests)
+
+            locks.connect()
+            rival = Locks(STORE, dlock=DLOCK)
+            for work, end in [(lead, "stop"), (stand_by, "stop"), (lead, "close")]:
+                rival_lease = rival.acquire("a") if work is stand_by else None
+                campaign = locks.lead("a")
+                signal.signal(signal.SIGTERM, lambda *_: campaign.stop() if end == "stop" else locks.close())
+                loop = asyncio.SelectorEventLoop(SignallingSelector())
+                print(outcome(loop.run_until_complete, work()))
+                loop.close()
+                if rival_lease:
+                    rival_lease.release()
+        """)
+        self.assertEqual(words, ["ok", "ok", "closed"])
+
+
+class PauseTests(unittest.TestCase):
+    def test_the_pause_begins_at_the_third_short_term_and_doubles_up_to_a_minute(self):
+        pauses = TermPauses()
+        self.assertEqual([pauses.after_term(0.001) for _ in range(10)], [0, 0, 1, 2, 4, 8, 16, 32, 60, 60])
+
+    def test_a_longer_term_resets_the_pause(self):
+        pauses = TermPauses()
+        lengths = [0, 0, 0, 0, 1, 0, 0, 0]
+        self.assertEqual([pauses.after_term(length) for length in lengths], [0, 0, 1, 2, 0, 0, 0, 1])
+
+
+class ShortTermTests(LocksTest):
+    def setUp(self):
+        super().setUp()
+        # Each term then counts as short, and only a stop can end a pause.
+        self.patch("_pauses.SHORT_TERM_SECONDS", 10 * WAIT)
+        self.patch("_pauses._FIRST_PAUSE_SECONDS", 10 * WAIT)
+        self.patch("_pauses._LONGEST_PAUSE_SECONDS", 10 * WAIT)
+
+    def count_terms(self, run, end):
+        """`run` campaigns, and calls its argument in each term. `end` is called once the warning has come."""
+        self.forget_warnings()
+        terms = []
+        warned = threading.Event()
+        with recorded_warnings() as caught, log_handler(lambda record: warned.set()):
+            candidate = self.threads.submit(run, terms.append)
+            self.assertTrue(warned.wait(WAIT))
+            self.rival.try_acquire("a").release()
+            end()
+            error = candidate.exception()
+        [warning] = caught
+        self.assertIn("keep ending at once", warning)
+        return len(terms), type(error)
+
+    def test_terms_that_end_at_once_get_a_warning_and_a_pause_that_a_stop_or_a_close_ends(self):
+        campaign = self.locks.lead("a")
+        self.assertEqual(self.count_terms(campaign.run, campaign.stop), (3, type(None)))
+
+        async def loop(record):
+            async for term in self.locks.lead("a"):
+                record(term)
+
+        self.assertEqual(self.count_terms(lambda record: asyncio.run(loop(record)), self.locks.close), (3, LocksClosedError))
+
+    def test_lost_terms_get_no_pause(self):
+        with recorded_warnings() as caught:
+            for number, _term in enumerate(self.locks.lead("a")):
+                if number == 5:
+                    break
+                simulate_loss(self.locks, "a")
+        self.assertEqual(len(caught), 5)

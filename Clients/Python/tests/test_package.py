@@ -1,0 +1,30 @@
+"""The package as a whole: its annotations and its imports."""
+
+import ast
+import graphlib
+import inspect
+import sys
+import typing
+import unittest
+from pathlib import Path
+
+import distributed_locks
+
+
+class PackageTests(unittest.TestCase):
+    @unittest.skipIf(sys.version_info < (3, 10), "Python 3.9 cannot evaluate 'X | None'.")
+    def test_the_annotations_of_all_public_methods_can_be_evaluated(self):
+        hints = {}
+        for name in distributed_locks.__all__:
+            for method, function in inspect.getmembers(getattr(distributed_locks, name), inspect.isfunction):
+                if method.endswith("__") or not method.startswith("_"):
+                    hints[name, method] = typing.get_type_hints(function)
+        self.assertIs(hints["Locks", "lock"]["return"], distributed_locks.LockScope)
+
+    def test_the_modules_import_each_other_in_no_circle(self):
+        imports = {}
+        for path in Path(distributed_locks.__file__).parent.glob("*.py"):
+            nodes = ast.walk(ast.parse(path.read_text()))
+            imports[path.stem] = {node.module for node in nodes if isinstance(node, ast.ImportFrom) and node.level == 1}
+        order = list(graphlib.TopologicalSorter(imports).static_order())
+        self.assertLess(order.index("_scope"), order.index("_locks"))
