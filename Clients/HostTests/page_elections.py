@@ -1,6 +1,7 @@
 """The examples of docs/guides/elections.md."""
 
 import os
+import re
 import shlex
 import shutil
 import signal
@@ -10,6 +11,7 @@ from support import ROOT, HostTest
 
 LANGUAGES = ("sh", "python", "js")
 DENO = "A leader in Deno on ZooKeeper"
+SHUTDOWN = "Graceful shutdown"
 LEADING = "leading in term"
 
 
@@ -53,16 +55,68 @@ class ElectionsPageTest(PageTests, HostTest):
         self.wait_for_lines(leader, "leading")
         self.assertIn("10.0.0.3:8080", self.run_to_end(*self.example()).output())
 
-    @runs("Graceful shutdown", "python", "js")
-    def test_term_ends_a_standby_and_lets_a_leader_stop_its_work(self, language):
-        leader, standby = self.start_leader_and_standby(self.example(), "started leading")
-        standby.popen.terminate()
-        self.expect_success(standby)
-        self.assertEqual(standby.output(), "")
+    def expect_term_to_end(self, *processes):
+        for process in processes:
+            process.popen.terminate()
+            self.expect_success(process)
+        self.expect_to_become_free("scheduler")
 
-        leader.popen.terminate()
-        self.expect_success(leader)
-        self.assertEqual(leader.output(), "started leading\nstopped leading\n")
+    def with_shutdown(self, example):
+        """Puts the leader's function of `example` into the program that the page has for the shutdown."""
+        [shutdown] = code_blocks(self.page)[SHUTDOWN, self.language]
+        if self.language == "python":
+            function = re.compile(r"^def run_scheduler.*?\n\n", re.MULTILINE | re.DOTALL)
+            imports = ""
+        else:
+            function = re.compile(r"async \(\{.*\}\);\n", re.DOTALL)
+            imports = example.splitlines(keepends=True)[0]
+        program, count = function.subn(lambda _: function.search(example)[0], shutdown)
+        self.assertEqual(count, 1)
+        return imports + program
+
+    @runs("Leader election", "python", "js")
+    def test_the_first_example_ends_with_the_shutdown_of_the_page_also_after_a_loss(self, language):
+        self.blocks = [self.with_shutdown(self.blocks[0])]
+        first, second = self.start_leader_and_standby(self.example())
+        self.revoke_leadership()
+        self.expect_takeover(first, second)
+        self.wait_for_waiters("scheduler", 1, needs=[first, second])
+        self.expect_term_to_end(first, second)
+
+    @runs("Leader election", "sh")
+    def test_term_ends_the_command_of_a_leader(self, language):
+        self.write_script("scheduler", f"trap 'exit 0' TERM; echo {LEADING} 1; while sleep 0.1; do :; done")
+        leader = self.start(*shlex.split(self.blocks[0]))
+        self.wait_for_lines(leader, LEADING)
+        self.expect_term_to_end(leader)
+
+    @runs(SHUTDOWN, "python", "js")
+    def test_a_loss_and_term_let_a_leader_stop_its_work_and_term_ends_a_standby(self, language):
+        first, second = self.start_leader_and_standby(self.example(), "started leading")
+        self.revoke_leadership()
+        self.wait_for_lines(second, "started leading")
+        self.wait_for_waiters("scheduler", 1, needs=[first, second])
+        self.expect_term_to_end(first, second)
+        for process in (first, second):
+            self.assertEqual(re.findall(r"^(\w+) leading$", process.output(), re.MULTILINE), ["started", "stopped"])
+
+    @runs("A leader under FastAPI", "python")
+    def test_a_lifespan_leads_hands_over_after_a_loss_and_shuts_down(self, language):
+        (self.folder / "app.py").write_text(self.blocks[0])
+        command = [self.program(".venv-hosts/bin/uvicorn"), "--host=127.0.0.1", "--port=0", "app:app"]
+        first, second = self.start_leader_and_standby(command)
+        self.revoke_leadership()
+        self.expect_takeover(first, second)
+        self.wait_for_waiters("scheduler", 1, needs=[first, second])
+
+        # The first is a standby now. uvicorn ends by raising its signal again.
+        for server in (first, second):
+            self.wait_until("the start", lambda server=server: "Uvicorn running" in server.output(), needs=[server])
+            server.popen.terminate()
+            self.wait_until("the shutdown", server.has_ended)
+            self.assertRegex(server.output(), "stopped leading(.|\n)*Application shutdown complete")
+            self.assertNotIn("Traceback", server.output())
+            self.assertEqual(len(server.lines(LEADING)), 1)
         self.expect_to_become_free("scheduler")
 
     def deno_command(self):
@@ -100,3 +154,4 @@ class ElectionsPageTest(PageTests, HostTest):
         second.popen.kill()
         self.wait_for_lines(first, LEADING, 2)
         self.expect_takeover(second, first)
+        self.expect_term_to_end(first)

@@ -11,36 +11,40 @@ from threading import Thread
 from typing import Any
 
 from apscheduler.schedulers.background import BackgroundScheduler
-from distributed_locks import Campaign, Locks, LocksClosedError
+from distributed_locks import Lease, Locks, LocksClosedError, PeriodRun
 
 PERIOD = float(os.environ.get("REPORT_SECONDS", "3600"))
 
 locks = Locks()
 
 
-def report() -> None:
-    # A new leader's scheduler does not know what has run. The store does.
-    with suppress(LocksClosedError), locks.once("report", per=PERIOD) as run:
-        if run:
-            print(f"report for {run.period_start} from {os.getpid()}", flush=True)
+# A new leader's scheduler does not know what has run. The store does.
+@locks.once("report", per=PERIOD)
+def report(run: PeriodRun) -> None:
+    print(f"report for {run.period_start} from {os.getpid()}", flush=True)
 
 
-def run_scheduler(campaign: Campaign) -> None:
-    for term in campaign:
-        scheduler = BackgroundScheduler()  # One that was shut down cannot serve another term.
-        scheduler.add_job(report, "interval", seconds=PERIOD / 10)  # Often, so that a change of leader skips no period.
-        scheduler.start()
-        print(f"scheduler started in {os.getpid()}", flush=True)
-        try:
-            term.wait_lost()
-        finally:
-            scheduler.shutdown()
-            print(f"scheduler stopped in {os.getpid()}", flush=True)
+def report_unless_exiting() -> None:
+    with suppress(LocksClosedError):
+        report()
+
+
+def run_scheduler(term: Lease) -> None:
+    scheduler = BackgroundScheduler()  # One that was shut down cannot serve another term.
+    # It tries often, so that a change of leader skips no period.
+    scheduler.add_job(report_unless_exiting, "interval", seconds=PERIOD / 10)
+    scheduler.start()
+    print(f"scheduler started in {os.getpid()}", flush=True)
+    try:
+        term.wait_lost()
+    finally:
+        scheduler.shutdown()
+        print(f"scheduler stopped in {os.getpid()}", flush=True)
 
 
 def post_worker_init(worker: Any) -> None:
     worker.campaign = locks.lead("scheduler")
-    worker.candidate = Thread(target=run_scheduler, args=[worker.campaign])
+    worker.candidate = Thread(target=worker.campaign.run, args=[run_scheduler])
     worker.candidate.start()
 
 

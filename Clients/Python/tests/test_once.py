@@ -20,7 +20,7 @@ from distributed_locks import InvalidRequestError, LockLostError
 from distributed_locks._request import Request
 from distributed_locks.testing import simulate_loss
 
-from .support import WAIT, LocksTest, wait_until
+from .support import WAIT, LocksTest, recorded_warnings, wait_until
 from .test_asyncio import for_ever, in_loop
 from .test_threads import at_step, interrupt
 
@@ -44,7 +44,7 @@ class OnceTests(LocksTest):
             self.assertTrue(run)
             self.assertEqual((run.period_start, run.period_end), (start, start + timedelta(seconds=YEAR)))
             self.assert_held("a")
-            with self.rival.once("a", per=YEAR, start=start) as other:
+            with recorded_warnings(), self.rival.once("a", per=YEAR, start=start) as other:
                 self.assertIsNone(other)
         with self.locks.once("a", per=YEAR, start=start) as run:
             self.assertIsNone(run)

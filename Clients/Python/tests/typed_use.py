@@ -1,0 +1,86 @@
+"""What a type checker must infer for the function forms. scripts/lint checks this file; nothing runs it.
+
+Each `type: ignore` marks a mistake that must be reported: the check fails if one is unused.
+"""
+
+from __future__ import annotations
+
+import math
+from datetime import datetime, timedelta
+from zoneinfo import ZoneInfo
+
+from typing_extensions import assert_type
+
+from distributed_locks import Lease, Locks, OnceScope, PeriodRun, Run, Skipped
+
+locks = Locks()
+
+
+@locks.once("a", per=timedelta(hours=1), timeout=math.inf)
+def plain(count: int) -> int:
+    return count
+
+
+@locks.once("a", each="day", zone=ZoneInfo("Europe/Berlin"))
+def with_run(run: PeriodRun, count: int) -> datetime:
+    return run.period_start
+
+
+@locks.once("a", slot="1")
+async def plain_async(count: int) -> int:
+    return count
+
+
+@locks.once("a", each="day")
+async def with_run_async(run: Run, count: int) -> int:
+    return count
+
+
+@locks.once("a", slot="1")  # A slot has no period, so its run does not fit.
+def with_wrong_run(run: PeriodRun) -> None: ...
+
+
+class Jobs:
+    @locks.once("a", slot="1")
+    def plain(self, count: int) -> int:
+        return count
+
+    @locks.once("a", each="day")
+    def with_run(self, run: PeriodRun, count: int) -> int:
+        return count
+
+    @locks.once("a", each="day")
+    async def with_run_async(self, run: PeriodRun, count: int) -> int:
+        return count
+
+
+async def jobs() -> None:
+    assert_type(plain(1), int | Skipped)
+    assert_type(with_run(count=1), datetime | Skipped)
+    assert_type(await plain_async(1), int | Skipped)
+    assert_type(await with_run_async(1), int | Skipped)
+    assert_type(Jobs().plain(1), int | Skipped)
+    assert_type(Jobs().with_run(1), int | Skipped)
+    assert_type(await Jobs().with_run_async(1), int | Skipped)
+    with_run("1")  # type: ignore[arg-type]
+    with_wrong_run()  # type: ignore[call-arg]
+
+
+def blocks() -> OnceScope:
+    with locks.once("a", each="day") as run:
+        assert_type(run, PeriodRun | None)
+    with locks.once("a", slot="1") as slot_run:
+        assert_type(slot_run, Run | None)
+    return locks.once("a", each="day")
+
+
+def lead(term: Lease) -> None: ...
+
+
+async def lead_async(term: Lease) -> None: ...
+
+
+async def leaders() -> None:
+    locks.lead("a").run(lead)
+    await locks.lead("a").run_async(lead_async)
+    await locks.lead("a").run_async(lead)  # type: ignore[arg-type]
