@@ -1,11 +1,13 @@
 """The scenarios that all ways to load the JavaScript client share."""
 
+import platform
 import shutil
 
-from support import PROGRAMS, ROOT, HostTest
+from support import DLOCK, PROGRAMS, ROOT, HostTest
 
 CLIENT = ROOT / "Clients/JavaScript"
 PACKAGE = "swift-distributed-locks"
+PLATFORM_PACKAGE = f"{PACKAGE}-linux-{'arm64' if platform.machine() == 'aarch64' else 'x64'}"
 PROCESSES = 2
 CALLS = 2
 
@@ -15,6 +17,22 @@ class JavaScriptTest(HostTest):
         """In the test's folder, they find the package in its node_modules."""
         for name in names:
             shutil.copy(PROGRAMS / name, self.folder)
+
+    def install_packaged_dlock(self):
+        """Stands in for the second tarball."""
+        folder = self.folder / "node_modules" / PLATFORM_PACKAGE / "bin"
+        folder.mkdir(parents=True)
+        (folder / "dlock").symlink_to(DLOCK)
+
+    def expect_lock_without_dlock_on_path(self, *program):
+        """`program` ends up in `run` of programs/work.mjs. Its PATH has only what the referee needs."""
+        folder = self.folder / "path"
+        if not folder.exists():
+            folder.mkdir()
+            for name in "flock", "sleep":
+                (folder / name).symlink_to(self.program(name))
+        caller = self.start("env", f"PATH={folder}", *program, "takeTurn", self.name("packaged"), 1)
+        self.expect_results([caller], ["alone"])
 
     def expect_locks_to_work(self, *program):
         """`program` ends up in `run` of programs/work.mjs."""

@@ -1,6 +1,8 @@
-"""The npm tarball, installed in a project: by `import`, by `require` and in Jest."""
+"""The npm tarball, installed in a project: by `import`, by `require`, in Jest and in webpack."""
 
-from javascript import JavaScriptTest
+import shutil
+
+from javascript import PACKAGE, JavaScriptTest
 from support import ROOT
 
 
@@ -35,6 +37,25 @@ class TarballTest(JavaScriptTest):
             return [self.start(self.node, jest)]
 
         self.expect_turns(2, start_jest)
+
+    def test_webpack_builds_without_a_warning(self):
+        modules = ROOT / ".build-tools/webpack/usr/share/node_modules"
+        if not modules.exists():
+            self.skipTest("webpack is not installed")
+        self.copy_programs("webpack.cjs", "imports.mjs", "requires.cjs", "work.mjs")
+        for entry in "imports.mjs", "requires.cjs":
+            build = self.run_to_end("env", f"NODE_PATH={modules}", self.node, "webpack.cjs", entry)
+            self.assertEqual(build.output(), "webpack compiled successfully")
+        shutil.rmtree(self.folder / "node_modules" / PACKAGE)
+        self.install_packaged_dlock()
+        for bundle in "dist/imports.mjs.cjs", "dist/requires.cjs.cjs":
+            self.expect_locks_to_work(self.node, bundle)
+            self.expect_lock_without_dlock_on_path(self.node, bundle)
+
+    def test_require_finds_the_packaged_dlock(self):
+        self.copy_programs("requires.cjs", "work.mjs")
+        self.install_packaged_dlock()
+        self.expect_lock_without_dlock_on_path(self.node, "requires.cjs")
 
 
 class TarballInNode18Test(TarballTest):

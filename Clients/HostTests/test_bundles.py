@@ -1,4 +1,4 @@
-"""Minified bundles from esbuild, which run where no file of the package is."""
+"""Minified bundles from esbuild, which run where no file of the client is."""
 
 import shutil
 
@@ -21,6 +21,12 @@ class BundleTest(JavaScriptTest):
 
     def test_commonjs(self):
         self.expect_locks_to_work(self.program("node"), self.bundle("bundle.cjs", "--format=cjs"))
+
+    def test_a_bundle_finds_the_packaged_dlock_beside_it(self):
+        bundles = [self.bundle("dist/bundle.mjs", "--format=esm"), self.bundle("dist/bundle.cjs", "--format=cjs")]
+        self.install_packaged_dlock()
+        for bundle in bundles:
+            self.expect_lock_without_dlock_on_path(self.program("node"), bundle)
 
     def test_helpers_that_the_bundler_adds(self):
         # These options make functions call helpers of the bundle, which another thread would lack.

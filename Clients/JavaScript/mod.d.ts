@@ -44,7 +44,10 @@ export interface Lease extends AsyncDisposable {
     readonly resource: string | undefined;
     /** What a pool has granted. Empty for other locks. */
     readonly resources: readonly string[];
-    /** Aborts with a `LockLostError` when the lock is lost. */
+    /**
+     * Aborts with a `LockLostError` when the lock is lost. Aborts with a `LockReleasedError`, before the release, when
+     * a body throws and at the end of a leader's term. It does not abort at other releases.
+     */
     readonly signal: AbortSignal;
     /** Throws `LockLostError` or `LockReleasedError` unless the lock is held. Needs no turn of the event loop. */
     readonly check: () => void;
@@ -109,9 +112,9 @@ export interface PeriodRun extends Run {
 
 /** Whether `once` has run its body. A run that is `already_done` may have failed, or may still be in progress. */
 export type OnceResult<T> =
-    | { readonly ran: true; readonly value: T }
-    | { readonly ran: false; readonly reason: "already_done"; readonly lastRun: LastRun }
-    | { readonly ran: false; readonly reason: "busy"; readonly lastRun?: undefined };
+    | { readonly ran: true; readonly value: T; readonly reason?: undefined; readonly lastRun?: undefined }
+    | { readonly ran: false; readonly value?: undefined; readonly reason: "already_done"; readonly lastRun: LastRun }
+    | { readonly ran: false; readonly value?: undefined; readonly reason: "busy"; readonly lastRun?: undefined };
 
 /** A recorded run of a job. Unknown members are left out. */
 export interface LastRun {
@@ -206,7 +209,7 @@ export class Locks implements AsyncDisposable {
     /** Runs `body` under the lock, and returns its result. Throws `LockLostError` if the lock was lost meanwhile. */
     withLock<T>(names: Names, body: (lease: Lease) => T | PromiseLike<T>): Promise<T>;
     withLock<T>(names: Names, options: LockOptions | undefined, body: (lease: Lease) => T | PromiseLike<T>): Promise<T>;
-    /** Waits for the lock. The caller must release it. */
+    /** Waits for the lock. The caller must release it. Prefer `withLock`, which also stops work that has failed. */
     acquire(names: Names, options?: LockOptions): Promise<Lease>;
     /** Returns null if others have the lock. */
     tryAcquire(names: Names, options?: Omit<LockOptions, "timeoutMs">): Promise<Lease | null>;
@@ -228,7 +231,9 @@ export class Locks implements AsyncDisposable {
     /**
      * Campaigns until this process leads, and then runs `body`. Settles as a body does that ends while it leads.
      *
-     * A loss aborts the term's signal. `lead` then waits for the body, discards its result, warns, and campaigns again.
+     * The term ends with the body, and its signal then aborts.
+     *
+     * A loss aborts that signal too. `lead` then waits for the body, discards its result, warns, and campaigns again.
      * A campaign outlasts an outage of the store, and a killed dlock. `close()` ends it with `LocksClosedError`.
      */
     lead<T>(name: Name, body: (term: Lease) => T | PromiseLike<T>): Promise<T>;
@@ -267,7 +272,7 @@ export class LockLostError extends LockError {
     /** `expired`, `held_too_long`, `revoked`, `removed`, `session_ended` or `dlock_ended`. More may follow. */
     readonly reason: string;
 }
-/** `check()` was called after `release()`. */
+/** `check()` was called after the release. Also the signal's reason after a body has thrown, or a term has ended. */
 export class LockReleasedError extends LockError {
     constructor();
 }

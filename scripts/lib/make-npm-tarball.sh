@@ -19,13 +19,9 @@ trap 'rm -rf "$work"' EXIT
 cp -r Clients/JavaScript/. LICENSE "$work/"
 cd "$work"
 
-# CommonJS has no import.meta. Only src/command.js reads it, to find dlock.
-banner='"use strict";
-const commandURL = typeof __dirname === "string" ? require("node:url").pathToFileURL(__dirname) + "/src/command.js" : "";
-const resolveURL = (specifier) => require("node:url").pathToFileURL(require.resolve(specifier));'
+# CommonJS has no import.meta. Only src/find-dlock.js reads it, and finds dlock without it.
 esbuild mod.js --bundle --platform=node --target=node18 --format=cjs --log-level=warning \
-    --define:import.meta.url=commandURL --define:import.meta.resolve=resolveURL \
-    --banner:js="$banner" --outfile=mod.cjs
+    --banner:js='"use strict";' --outfile=mod.cjs
 cp mod.d.ts mod.d.cts
 
 # A checkout has neither file, so only the tarball's manifest names them. It does not depend on the packages of

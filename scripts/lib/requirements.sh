@@ -133,30 +133,32 @@ require_host_tests() {
     require_command npm npm
     # The tests of what is missing are skipped.
     conda_package node18 nodejs=18 || true
-    unpack_jest
+    unpack_node_package jest
+    unpack_node_package webpack
 }
 
-# Unpacks Debian's Jest with its modules into .build-tools/jest. apt refuses to install it beside a Node that is not Debian's.
-unpack_jest() {
-    local folder=$PWD/.build-tools/jest package
+# unpack_node_package NAME: unpacks a Debian package with its modules into .build-tools/NAME. apt refuses to install it beside a
+# Node that is not Debian's.
+unpack_node_package() {
+    local name=$1 folder=$PWD/.build-tools/$1 package
     [ -e "$folder/complete" ] && return 0
     if ! command -v apt-get >/dev/null 2>&1; then
-        echo "not installed: Jest. It is taken from Debian's packages, and needs apt." >&2
+        echo "not installed: $name. It is taken from Debian's packages, and needs apt." >&2
         return 0
     fi
-    echo "unpacking into .build-tools/jest: jest"
+    echo "unpacking into .build-tools/$name: $name"
     update_package_lists
     rm -rf "$folder"
     mkdir -p "$folder/packages/partial"
     # With an empty list of installed packages, apt downloads all dependencies.
     apt-get install -y -qq --download-only --no-install-recommends -o Debug::NoLocking=true -o Dir::State::status=/dev/null \
-        -o Dir::Cache="$folder/packages" -o Dir::Cache::archives="$folder/packages" jest >/dev/null
+        -o Dir::Cache="$folder/packages" -o Dir::Cache::archives="$folder/packages" "$name" >/dev/null
     for package in "$folder"/packages/*_all.deb; do dpkg-deb --extract "$package" "$folder"; done
     rm -rf "$folder/packages"
-    # Only Debian's Node looks for modules in a folder called nodejs, and has the variable that Debian's patch of Jest reads.
+    # Only Debian's Node looks for modules in a folder called nodejs, and has the variable that Debian's patches read.
     ln -s nodejs "$folder/usr/share/node_modules"
-    sed -i 's/, \.\.\.process\.config\.variables\.node_relative_path.*)]/]/' \
-        "$folder"/usr/share/nodejs/jest-{config/build/Defaults,resolve/build/resolver,resolve/build/nodeModulesPaths}.js
+    grep -rlZ --include='*.js' node_relative_path "$folder/usr/share/nodejs" |
+        xargs -0r sed -i 's/, \.\.\.process\.config\.variables\.node_relative_path.*)]/]/'
     touch "$folder/complete"
 }
 

@@ -1,71 +1,20 @@
-// Finds the dlock program, builds the command line of `dlock serve` (the child process that holds the locks), and makes
-// the errors for a start that fails. The store's URL may have a password, so it goes into the environment, and never
-// into an argument.
+// Builds the command line of `dlock serve` (the child process that holds the locks), and makes the errors for a start
+// that fails. The store's URL may have a password, so it goes into the environment, and never into an argument.
 //
 // `process` is the global: in Node, importing it makes the program's standard input non-blocking.
 
-import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
-import modules from "node:module";
 import { basename } from "node:path";
-import { fileURLToPath } from "node:url";
 import { DlockError, errorOf, InvalidRequestError } from "./errors.js";
+import { findDlock } from "./find-dlock.js";
+import { mayRead } from "./permissions.js";
 import { VERSION } from "./protocol.js";
-import { IS_DENO } from "./runtime.js";
 
 /** @import { Command } from "./child.d.ts" */
 
 const INSTALL = "Install dlock 0.5.0 or later, from swift-distributed-locks, on PATH, or set the option `dlock`.";
 /** EX_USAGE: the exit code of a dlock that does not know `serve` or its arguments. */
 const USAGE_EXIT_CODE = 64;
-const PROBE_TIMEOUT_MS = 5000;
-
-/**
- * Whether `path` can be read without a prompt. Deno would ask the user about a file that is usually not there.
- * @param {string} path
- */
-function mayRead(path) {
-    return !IS_DENO || Deno.permissions.querySync({ name: "read", path }).state === "granted";
-}
-
-/** The dlock in the npm package of this platform. Throws if that package is not installed. */
-function platformDlock() {
-    const specifier = `swift-distributed-locks-${process.platform}-${process.arch}/bin/dlock`;
-    // In a checkout, Deno's `require.resolve` would ask for a permission. Node 18 has no `import.meta.resolve`.
-    if (IS_DENO) return fileURLToPath(import.meta.resolve(specifier));
-    return modules.createRequire(import.meta.url).resolve(specifier);
-}
-
-/** Tries to start dlock, since a search of PATH would need more permissions. */
-function isDlockOnPath() {
-    if (!IS_DENO) {
-        const { error } = spawnSync("dlock", ["--version"], { stdio: "ignore", timeout: PROBE_TIMEOUT_MS });
-        // EACCES is also the answer if PATH has a folder that this user cannot enter.
-        return !["ENOENT", "EACCES"].includes(Object(error).code);
-    }
-    try {
-        new Deno.Command("dlock", { args: ["--version"], stdin: "null" }).outputSync();
-        return true;
-    } catch (error) {
-        return !(error instanceof Deno.errors.NotFound);
-    }
-}
-
-/** Prefers a dlock in this package, then the one on PATH, and then the one in this platform's npm package. */
-function findDlock() {
-    try {
-        // In a bundle, the folder above this code is not the package's.
-        if (!import.meta.url.endsWith("/src/command.js")) return "dlock";
-        const bundled = fileURLToPath(new URL("../bin/dlock", import.meta.url));
-        if (mayRead(bundled) && existsSync(bundled)) return bundled;
-        const packaged = platformDlock();
-        // The system's dlock comes first: its administrator upgrades it, and it knows all sources of users.
-        if (!isDlockOnPath()) return packaged;
-    } catch {
-        // A package is not on disk, or Node's permissions hide it.
-    }
-    return "dlock";
-}
 
 /** @param {string | undefined} url @param {{program?: string, sendsWarnings: boolean}} options @returns {Command} */
 export function serveCommand(url, { program = findDlock(), sendsWarnings }) {

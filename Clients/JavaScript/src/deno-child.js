@@ -1,13 +1,12 @@
 import { Worker } from "node:worker_threads";
-import { THREAD_SOURCE } from "./deno-thread.js";
+import { THREAD_SOURCE } from "./deno-thread.generated.js";
+import { denoEnvironment } from "./environment.js";
+import { markAsOwnThread } from "./process-exit.js";
 import { createRing, put, sharedCell, take } from "./ring.js";
 import { steadyNow } from "./runtime.js";
 
 /** @import { Child, Command, Report } from "./child.d.ts" */
-/**
- * @typedef {{asked: Int32Array, answered: Int32Array}} Question
- * @typedef {{type: "exit", status: number | string} | {type: "failure", name?: string, message: string}} Message
- */
+/** @import { Message, Question, Shared, ThreadData } from "./deno-thread-types.d.ts" */
 
 /**
  * How long the thread may take to answer: 5 s. Steps are counted instead of time, so that a suspension of the whole
@@ -32,16 +31,14 @@ const ALIVE_MS = 10;
 export class DenoChild {
     #worker;
     #receive;
+    /** @type {Shared} */
     #shared = {
         input: createRing(),
         output: createRing(),
         threadBell: sharedCell(),
         ownerBell: sharedCell(),
         isInputClosed: sharedCell(),
-        // Set by the worker when dlock's output has ended. dlock's exit status follows as an "exit" message.
         hasEnded: sharedCell(),
-        // Two questions to the worker, each a pair of counters. It answers a ping at once, which proves that it lives.
-        // It answers a catch-up only after its runtime has polled dlock's output.
         ping: { asked: sharedCell(), answered: sharedCell() },
         catchUp: { asked: sharedCell(), answered: sharedCell() },
     };
@@ -52,16 +49,19 @@ export class DenoChild {
     #isGone = false;
 
     /** @param {Command} command @param {(report: Report) => void} receive */
-    constructor(command, receive) {
+    constructor({ program, args, cwd, env }, receive) {
         this.#receive = receive;
+        const options = { args, cwd, ...denoEnvironment(env) };
+        /** @type {ThreadData} */
+        const workerData = { program, options, shared: this.#shared, hasWaitAsync: this.#hasWaitAsync };
         this.#worker = new Worker(new URL(`data:text/javascript,${encodeURIComponent(THREAD_SOURCE)}`), {
-            workerData: { command, shared: this.#shared, hasWaitAsync: this.#hasWaitAsync },
-            // By default Deno copies the environment, and prompts for the right to read it. dlock inherits the
-            // environment anyway.
+            workerData,
+            // By default Deno copies the environment, and prompts for the right to read it. The thread needs none.
             env: {},
             // Otherwise the worker would run the program's preloads.
             execArgv: [],
         });
+        markAsOwnThread(this.#worker);
         this.#worker.on("message", (message) => this.#receiveMessage(message));
         this.#worker.on("error", (cause) => this.#giveUp(cause));
         this.#worker.on("exit", () => this.#giveUp(new Error("the client's thread has ended")));

@@ -1,16 +1,20 @@
-/**
- * The code of a DenoChild's thread. It copies between the pipes of dlock and two rings.
- *
- * It is a string, so that it needs no file and no permission, and no bundler or coverage tool rewrites it.
- */
-export const THREAD_SOURCE = `
-import { parentPort, workerData } from "node:worker_threads";
+// The main module of a DenoChild's thread. It copies between the pipes of dlock and two rings.
+//
+// The thread runs a string that is generated from this file and ring.js. Run scripts/deno-thread after a change.
 
-const { command, shared, hasWaitAsync } = workerData;
+import { parentPort, workerData } from "node:worker_threads";
+import { put, take } from "./ring.js";
+
+/** @import { Message, Question, ThreadData } from "./deno-thread-types.d.ts" */
+/** @typedef {WritableStreamDefaultWriter<Uint8Array>} Writer */
+
+const owner = /** @type {import("node:worker_threads").MessagePort} */ (parentPort);
+const { program, options, shared, hasWaitAsync } = /** @type {ThreadData} */ (workerData);
 const { input, output, threadBell, ownerBell, isInputClosed, hasEnded, ping, catchUp } = shared;
 const READ_BYTES = 65536;
 const FULL_RING_RETRY_MS = 5;
 
+/** @param {number} durationMs */
 function pause(durationMs) {
     return new Promise((resolve) => setTimeout(resolve, durationMs));
 }
@@ -18,34 +22,15 @@ function pause(durationMs) {
 /** A write only fails if the process has died, and the end of its output reports that. */
 function ignore() {}
 
-/** As in ring.js. */
-function put(ring, bytes) {
-    const capacity = ring.bytes.length;
-    const written = Atomics.load(ring.written, 0);
-    const used = (written - Atomics.load(ring.read, 0)) | 0;
-    const start = written & (capacity - 1);
-    const count = Math.min(bytes.length, capacity - used, capacity - start);
-    ring.bytes.set(bytes.subarray(0, count), start);
-    Atomics.add(ring.written, 0, count);
-    return bytes.subarray(count);
-}
-
-/** As in ring.js. */
-function take(ring) {
-    const read = Atomics.load(ring.read, 0);
-    const bytes = new Uint8Array((Atomics.load(ring.written, 0) - read) | 0);
-    const start = read & (ring.bytes.length - 1);
-    const first = ring.bytes.subarray(start, start + bytes.length);
-    bytes.set(first);
-    bytes.set(ring.bytes.subarray(0, bytes.length - first.length), first.length);
-    Atomics.add(ring.read, 0, bytes.length);
-    return bytes;
+/** @param {Message | null} message */
+function post(message) {
+    owner.postMessage(message);
 }
 
 function wakeOwner() {
     if (Atomics.exchange(ownerBell, 0, 1) === 1) return;
     if (hasWaitAsync) Atomics.notify(ownerBell, 0);
-    else parentPort.postMessage(null);
+    else post(null);
 }
 
 function endOutput() {
@@ -53,17 +38,23 @@ function endOutput() {
     wakeOwner();
 }
 
-/** An error must not end this thread: that would close the input, and free the locks under running work. */
+/**
+ * An error must not end this thread: that would close the input, and free the locks under running work.
+ * @param {unknown} error
+ */
 function fail(error) {
-    parentPort.postMessage({ type: "failure", name: error?.name, message: String(error?.message ?? error) });
+    const { name, message } = Object(error);
+    post({ type: "failure", name, message: String(message ?? error) });
     endOutput();
 }
 
+/** @param {Question} question @param {number} round */
 function answer(question, round) {
     Atomics.store(question.answered, 0, round);
     Atomics.notify(question.answered, 0);
 }
 
+/** @param {Question} question @param {number} round */
 async function answerAfterRead(question, round) {
     // The runtime polls the pipe between two timers.
     await pause(1);
@@ -71,12 +62,13 @@ async function answerAfterRead(question, round) {
     answer(question, round);
 }
 
-/** Calls respond for a new round of the question. */
+/** Responds to a new round of the question. @param {Question} question @param {typeof answer} respond */
 function review(question, respond) {
     const round = Atomics.load(question.asked, 0);
     if (round !== Atomics.load(question.answered, 0)) respond(question, round);
 }
 
+/** @param {Writer} writer */
 function serveOwner(writer) {
     Atomics.store(threadBell, 0, 0);
     const bytes = take(input);
@@ -86,9 +78,10 @@ function serveOwner(writer) {
     review(catchUp, answerAfterRead);
 }
 
+/** @param {Writer} writer */
 async function listen(writer) {
     // This listener also keeps the thread alive.
-    parentPort.on("message", () => serveOwner(writer));
+    owner.on("message", () => serveOwner(writer));
     serveOwner(writer);
     while (hasWaitAsync) {
         await Atomics.waitAsync(threadBell, 0, 0).value;
@@ -96,6 +89,7 @@ async function listen(writer) {
     }
 }
 
+/** @param {ReadableStream<Uint8Array>} stream */
 async function relayOutput(stream) {
     // The default reader allocates 64 KiB for each read.
     const reader = stream.getReader({ mode: "byob" });
@@ -117,22 +111,28 @@ async function relayOutput(stream) {
 }
 
 async function run() {
-    const { program, args, cwd, env } = command;
-    const options = { args, cwd, env, stdin: "piped", stdout: "piped", stderr: "inherit", detached: true };
-    const child = new Deno.Command(program, options).spawn();
+    const command = new Deno.Command(program, {
+        ...options,
+        stdin: "piped",
+        stdout: "piped",
+        stderr: "inherit",
+        detached: true,
+    });
+    const child = command.spawn();
     // Deno may kill a referenced child when it exits. Its locks would then last for a whole lease.
     child.unref();
     listen(child.stdin.getWriter()).catch(fail);
     await relayOutput(child.stdout);
     const { code, signal } = await child.status;
-    parentPort.postMessage({ type: "exit", status: signal ?? code });
+    post({ type: "exit", status: signal ?? code });
 }
 
-for (const type of ["error", "unhandledrejection"]) {
-    addEventListener(type, (event) => {
-        event.preventDefault();
-        fail(event.error ?? event.reason);
-    });
-}
+addEventListener("error", (event) => {
+    event.preventDefault();
+    fail(event.error);
+});
+addEventListener("unhandledrejection", (event) => {
+    event.preventDefault();
+    fail(event.reason);
+});
 run().catch(fail);
-`;

@@ -1,6 +1,6 @@
 import { onAbort } from "./abort.js";
 import { LockLostError } from "./errors.js";
-import { leaseOf } from "./lease.js";
+import { leaseOf, stopWork } from "./lease.js";
 import { setTimeout } from "./runtime.js";
 import { answerTo, runAndRelease } from "./scope.js";
 import { described, quoted } from "./warnings.js";
@@ -38,7 +38,7 @@ export async function leadUntilDone(campaign, { name, signal, warn }, body) {
 }
 
 /**
- * Runs `body` with a signal that aborts on a loss, and with the caller's.
+ * Runs `body` with a signal that aborts on a loss, with the caller's, and at the end of the term.
  *
  * Node 18 lacks `AbortSignal.any`, and later versions keep each of its signals for as long as the caller's lives.
  * @template T
@@ -48,15 +48,21 @@ async function serveTerm(lease, signal, body) {
     // The grant may have waited in the pipe, or behind other code.
     lease.check();
     signal?.throwIfAborted();
-    if (!signal) return await body(lease);
 
-    const controller = new AbortController();
-    onAbort(lease.signal, () => controller.abort(lease.signal.reason));
-    const stopListening = onAbort(signal, () => controller.abort(signal.reason));
+    let term = lease;
+    let stopListening = () => {};
+    if (signal) {
+        const controller = new AbortController();
+        onAbort(lease.signal, () => controller.abort(lease.signal.reason));
+        stopListening = onAbort(signal, () => controller.abort(signal.reason));
+        term = { ...lease, signal: controller.signal };
+    }
     try {
-        return await body({ ...lease, signal: controller.signal });
+        return await body(term);
     } finally {
         stopListening();
+        // A body that has returned may have left a timer or a consumer running.
+        stopWork(lease);
     }
 }
 

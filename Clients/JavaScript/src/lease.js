@@ -1,3 +1,5 @@
+import { LockReleasedError } from "./errors.js";
+
 /** @import { Lease } from "../mod.d.ts" */
 /** @import { LockLostError } from "./errors.js" */
 
@@ -14,9 +16,21 @@ export function releaseSoon(lease) {
     return lease instanceof HeldLease ? lease[GET_REQUEST]().release("soon") : lease.release();
 }
 
+/** Aborts the lease's signal, since the release follows. @param {Lease} lease */
+export function stopWork(lease) {
+    requestOf(lease)?.stopWork();
+}
+
 /** Avoids making the signal, which is slow. @param {Lease} lease @returns {LockLostError | undefined} */
 export function lossOf(lease) {
-    return lease instanceof HeldLease ? lease[GET_REQUEST]().loss : lease.signal.reason;
+    if (lease instanceof HeldLease) return lease[GET_REQUEST]().loss;
+    const { reason } = lease.signal;
+    return reason instanceof LockReleasedError ? requestOf(lease)?.loss : reason;
+}
+
+/** A copy such as `{ ...lease }` has the request too. One that a subclass has built may not. @param {Lease} lease */
+function requestOf(lease) {
+    return /** @type {Partial<HeldLease>} */ (/** @type {unknown} */ (lease))[GET_REQUEST]?.();
 }
 
 /** Documented as `Lease` in mod.d.ts. `{ ...lease }` has all members but `releasePending`, which changes. */
@@ -43,7 +57,7 @@ class HeldLease {
         this.resource = this.resources[0];
         this.check = () => request.check();
         this.release = () => request.release();
-        this[Symbol.asyncDispose] = this.release;
+        this[Symbol.asyncDispose] = () => request.dispose();
         Object.defineProperty(this, "signal", HeldLease.#SIGNAL);
     }
 

@@ -49,6 +49,17 @@ export class Locks {
     #session;
     #warn;
     /**
+     * An idle session refers to this only weakly, so that a `Locks` that the program has dropped can be collected.
+     * @type {import("./session.js").Listener}
+     */
+    #listener = {
+        onHello: (hello) => {
+            this.#isDefaultStore = hello.default_store === true;
+            this.#warnOfDefaultStore();
+        },
+        onWarning: (message) => this.#warn(message),
+    };
+    /**
      * The methods for which `#warnOfSubclass` has warned.
      * @type {Set<string>}
      */
@@ -205,13 +216,7 @@ export class Locks {
         if (this.#isClosed) throw call.adopt(new LocksClosedError());
         if (this.#session?.isUsable) return this.#session;
         try {
-            this.#session = new Session(this.#command, {
-                onHello: (hello) => {
-                    this.#isDefaultStore = hello.default_store === true;
-                    this.#warnOfDefaultStore();
-                },
-                onWarning: this.#warn,
-            });
+            this.#session = new Session(this.#command, this.#listener);
         } catch (error) {
             throw attributed(error, call);
         }

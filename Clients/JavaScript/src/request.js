@@ -53,6 +53,10 @@ export class Request {
     #markError;
     /** Made on demand: it is slow, and many bodies do not need it. @type {AbortController | undefined} */
     #controller;
+    /** Whether the work under the lock has been told to stop, since the release follows. */
+    #isStopped = false;
+    /** Whether `check()` or the signal's `throwIfAborted()` has thrown the loss into the work. */
+    #wasLossThrown = false;
     #deadline = Infinity;
     #deadlineReason = "expired";
     /** Each state has at most one timer. */
@@ -87,7 +91,8 @@ export class Request {
     get signal() {
         if (!this.#controller) {
             this.#controller = new AbortController();
-            if (this.loss) this.#controller.abort(this.loss);
+            this.#trackThrows(this.#controller.signal);
+            this.#abortIfDue();
         }
         return this.#controller.signal;
     }
@@ -175,8 +180,33 @@ export class Request {
     check() {
         if (this.#isValid) this.#link.refresh();
         this.#judge();
-        if (this.loss) throw this.loss;
+        if (this.loss) {
+            this.#wasLossThrown = true;
+            throw this.loss;
+        }
         if (this.state !== "held") throw this.#call.name(new LockReleasedError());
+    }
+
+    /** Aborts the signal ahead of a release, for work that may still run. */
+    stopWork() {
+        // If the deadline has passed, the loss is the better reason.
+        this.#judge();
+        this.#isStopped = true;
+        this.#abortIfDue();
+    }
+
+    /** The release of `await using`. Repeating a loss that is in flight would give the caller a SuppressedError. */
+    async dispose() {
+        try {
+            await this.release();
+        } catch (error) {
+            if (error !== this.loss || !this.#wasLossThrown) throw error;
+        }
+    }
+
+    /** Ends the request at the program's exit. It runs no listener, since one could change the exit code. */
+    abandon() {
+        this.#end();
     }
 
     /** @param {When} when */
@@ -219,7 +249,23 @@ export class Request {
     #lose(reason, message, options) {
         if (this.loss) return;
         this.loss = this.#call.adopt(new LockLostError(reason, message, options));
-        this.#controller?.abort(this.loss);
+        this.#abortIfDue();
+    }
+
+    /** The signal keeps its first reason. */
+    #abortIfDue() {
+        if (this.loss) this.#controller?.abort(this.loss);
+        else if (this.#isStopped) this.#controller?.abort(this.#call.adopt(new LockReleasedError()));
+    }
+
+    /** Makes `throwIfAborted()` count as `check()` does, for `dispose`. @param {AbortSignal} signal */
+    #trackThrows(signal) {
+        const throwIfAborted = () => {
+            if (!signal.aborted) return;
+            this.#wasLossThrown ||= signal.reason === this.loss;
+            throw signal.reason;
+        };
+        Object.defineProperty(signal, "throwIfAborted", { value: throwIfAborted, writable: true, configurable: true });
     }
 
     /** @param {Deadline} event */

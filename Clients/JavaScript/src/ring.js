@@ -2,7 +2,7 @@
 const CAPACITY = 2 ** 17;
 
 /**
- * A queue of bytes in shared memory, from one thread to another. The thread's half is in deno-thread.js.
+ * A queue of bytes in shared memory, from one thread to another. Run scripts/deno-thread after a change.
  * @typedef {{bytes: Uint8Array, written: Int32Array, read: Int32Array}} Ring
  */
 

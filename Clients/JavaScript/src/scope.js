@@ -2,7 +2,7 @@
 
 import { onAbort } from "./abort.js";
 import { LockLostError } from "./errors.js";
-import { lossOf, releaseSoon } from "./lease.js";
+import { lossOf, releaseSoon, stopWork } from "./lease.js";
 
 /** @import { Lease } from "../mod.d.ts" */
 
@@ -18,6 +18,9 @@ export function answerTo(request, signal) {
 
 /**
  * Returns the body's result after the release. Throws `LockLostError` if the lock was lost meanwhile.
+ *
+ * A body that throws may leave work running, as `Promise.all` does, so its signal aborts. A return aborts nothing: the
+ * result may be a stream that still uses the signal.
  * @template T @param {Lease} lease @param {(lease: Lease) => T | PromiseLike<T>} body
  */
 export async function runAndRelease(lease, body) {
@@ -25,6 +28,7 @@ export async function runAndRelease(lease, body) {
     try {
         result = await body(lease);
     } catch (error) {
+        stopWork(lease);
         await releaseAfterFailure(lease, error);
         throw error;
     }

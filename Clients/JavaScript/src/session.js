@@ -2,11 +2,13 @@ import { Channel } from "./channel.js";
 import { Clock } from "./clock.js";
 import { cannotStart, earlyExit, refusal, unknownOperation, wrongProtocol } from "./command.js";
 import { DlockError, LocksClosedError } from "./errors.js";
+import { atContainerExit, keepExitListenersLast } from "./process-exit.js";
 import { VERSION } from "./protocol.js";
 import { ANSWER_MS, Request, WATCH_MS } from "./request.js";
 import { clearInterval, setInterval } from "./runtime.js";
 import { beforeThreadExit } from "./thread-exit.js";
 import { startTimeout } from "./timeout.js";
+import { warnOfZombies } from "./zombies.js";
 
 /** @import { Hello, Outcome, Refusal, RequestEvent, Warning } from "./protocol.js" */
 /** @typedef {{onHello: (hello: Hello) => void, onWarning: (message: string) => void}} Listener */
@@ -17,14 +19,21 @@ import { startTimeout } from "./timeout.js";
  *
  * Closing the child's input releases all its locks. So the input stays open until the last request has ended, even
  * after `close` or a failure. A session that has failed is never used again.
+ *
+ * A session closes itself when its listener, which belongs to the `Locks`, is collected. Open requests prevent that.
  */
 export class Session {
+    /** @type {FinalizationRegistry<Session>} */
+    static #byListener = new FinalizationRegistry((session) => session.#beginClosing());
+
     /** @type {"starting" | "ready" | "failed"} */
     #state = "starting";
     #isClosing = false;
     #isInputOpen = true;
     #command;
     #listener;
+    /** Keeps the listener from being collected while a request is open. @type {Listener | undefined} */
+    #pinnedListener;
     /** The requests that dlock knows. Release 0.5.0 does not list them. */
     #ops = ["acquire"];
     #channel;
@@ -53,11 +62,13 @@ export class Session {
     /** @type {Promise<void> | undefined} */
     #disposed;
     #ignoreThreadExit;
+    #ignoreContainerExit;
 
     /** @param {import("./child.d.ts").Command} command @param {Listener} listener */
     constructor(command, listener) {
         this.#command = command;
-        this.#listener = listener;
+        this.#listener = new WeakRef(listener);
+        warnOfZombies(listener.onWarning);
         try {
             this.#channel = new Channel(command, this.#clock, (event) => this.#receive(event));
         } catch (error) {
@@ -66,6 +77,8 @@ export class Session {
         this.#ignoreThreadExit = beforeThreadExit(() => {
             if (this.#requests.size === 0) this.close();
         });
+        this.#ignoreContainerExit = atContainerExit(() => this.#releaseAll());
+        Session.#byListener.register(listener, this, this);
     }
 
     /** Whether the session takes new requests. */
@@ -100,6 +113,8 @@ export class Session {
         };
         const request = new Request(link, call, operation);
         this.#requests.set(id, request);
+        this.#pinnedListener ??= this.#listener.deref();
+        keepExitListenersLast();
         this.#ticker ??= setInterval(() => this.#tick(), WATCH_MS).unref();
         const send = () => {
             if (!this.#ops.includes(operation.op)) {
@@ -121,10 +136,9 @@ export class Session {
      * Fails the requests that still wait, and awaits releases under way. If no hold is left, also awaits dlock's exit.
      */
     async close() {
-        this.#isClosing = true;
+        this.#beginClosing();
         const { requests } = this;
         for (const request of requests) request.fail(new LocksClosedError());
-        this.#closeInputIfDone();
         // The caller may be the work under a lock, so holds are not awaited.
         const ending = requests.filter((request) => request.state === "ending");
         await Promise.all(ending.map((request) => request.ended));
@@ -133,6 +147,23 @@ export class Session {
             const cancel = startTimeout(ANSWER_MS, () => resolve(undefined));
             this.#disposed?.then(cancel).then(resolve);
         });
+    }
+
+    /** Takes no more requests, and ends dlock after the last open one. */
+    #beginClosing() {
+        this.#isClosing = true;
+        this.#closeInputIfDone();
+    }
+
+    /** Makes dlock release all locks, without the event loop. Returns a function that tells whether it is done. */
+    #releaseAll() {
+        const { requests } = this;
+        for (const request of requests) request.abandon();
+        this.#beginClosing();
+        return () => {
+            this.refresh();
+            return requests.length === 0 || this.#state !== "ready";
+        };
     }
 
     /**
@@ -168,6 +199,7 @@ export class Session {
         if (this.#requests.size > 0) return;
         clearInterval(this.#ticker);
         this.#ticker = undefined;
+        this.#pinnedListener = undefined;
         this.#closeInputIfDone();
     }
 
@@ -176,12 +208,15 @@ export class Session {
         if (!this.#isClosing || this.#requests.size > 0 || !this.#isInputOpen) return;
         this.#isInputOpen = false;
         this.#ignoreThreadExit();
+        this.#ignoreContainerExit();
+        Session.#byListener.unregister(this);
         this.#channel.closeInput();
         this.#disposed = this.#exited.then(() => this.#channel.dispose());
     }
 
     #tick() {
         for (const request of this.#requests.values()) request.watch();
+        keepExitListenersLast();
         this.#reportClock();
     }
 
@@ -234,12 +269,12 @@ export class Session {
         this.#ops = event.ops ?? this.#ops;
         for (const send of this.#unsent.values()) send();
         this.#unsent.clear();
-        this.#listener.onHello(event);
+        this.#listener.deref()?.onHello(event);
     }
 
     /** @param {Warning | RequestEvent & {id: number}} event */
     #route(event) {
-        if (event.event === "warning") return this.#listener.onWarning(event.message);
+        if (event.event === "warning") return this.#listener.deref()?.onWarning(event.message);
         if (event.event === "renewed") this.#wasRenewed = true;
         this.#requests.get(event.id)?.receive(event);
     }

@@ -133,9 +133,9 @@ class Fixture {
     }
 }
 
-export async function run(program, args, env = {}) {
+export async function run(program, args, env = {}, cwd = new URL("..", import.meta.url)) {
     const child = spawn(program, args, {
-        cwd: new URL("..", import.meta.url),
+        cwd,
         // Deno refuses a narrow --allow-run beside variables such as LD_LIBRARY_PATH.
         env: { PATH: process.env.PATH, HOME: process.env.HOME, NO_COLOR: "1", DENO_NO_UPDATE_CHECK: "1", ...env },
         stdio: ["pipe", "pipe", "inherit"],

@@ -1,0 +1,28 @@
+// Exits with a lease. The arguments are DLOCK NAME ENDING [VARIANT].
+
+import { writeSync } from "node:fs";
+import process from "node:process";
+import { setTimeout as sleep } from "node:timers/promises";
+import { Worker } from "node:worker_threads";
+import { Locks } from "swift-distributed-locks";
+
+const [dlock, name, ending, variant] = process.argv.slice(2);
+if (variant === "thread") new Worker(new URL("data:text/javascript,setInterval(() => {}, 1000)"), { env: {} });
+
+const locks = new Locks(undefined, { dlock });
+const lease = await locks.acquire(name, { ttlMs: 900_000 });
+lease.signal.addEventListener("abort", () => writeSync(1, "aborted\n"));
+
+function cleanUp() {
+    lease.check();
+    writeSync(1, "cleaned up under the lock\n");
+}
+if (ending !== "Deno.exit") process.on("exit", cleanUp);
+if ("Deno" in globalThis) addEventListener("unload", cleanUp);
+
+// The client notices these listeners at its next request, and at its timer, which is due within a second.
+if (variant === "timer") await sleep(1100);
+else if (variant !== "unnoticed") await locks.connect();
+
+if (ending === "process.exit") process.exit(0);
+if (ending === "Deno.exit") Deno.exit(0);

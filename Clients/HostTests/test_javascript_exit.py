@@ -1,0 +1,27 @@
+"""The exit of a container's program releases its locks, after the program's own listeners."""
+
+from javascript_exit import CLEANED_UP, ContainerTest
+
+
+class ExitTest(ContainerTest):
+    def test_node_releases(self):
+        for ending in "process.exit", "end":
+            self.assertEqual(self.run_in_container(self.node(), ending), (CLEANED_UP, True), ending)
+
+    def test_deno_releases(self):
+        for ending in "process.exit", "end":
+            self.assertEqual(self.run_in_container(self.deno(), ending), (CLEANED_UP * 2, True), ending)
+        self.assertEqual(self.run_in_container(self.deno(), "Deno.exit", "timer"), (CLEANED_UP, True))
+
+    def test_a_program_under_a_shell_releases(self):
+        shell = ["sh", "-c", '"$@"; exit', "sh"]
+        self.assertEqual(self.run_in_container([*shell, *self.node()], "process.exit"), (CLEANED_UP, True))
+
+    def test_nothing_is_released_ahead_of_a_listener(self):
+        output, _ = self.run_in_container(self.node(), "process.exit", "unnoticed")
+        self.assertEqual(output, CLEANED_UP)
+
+    def test_nothing_is_released_under_a_thread_that_still_runs(self):
+        for runtime in self.node(), self.deno():
+            _, is_released = self.run_in_container(runtime, "process.exit", "thread", release_seconds=3)
+            self.assertFalse(is_released, runtime[0])

@@ -1,0 +1,140 @@
+// Chooses the dlock program, if the option `dlock` names none.
+//
+// Bundlers read this file too. webpack fails on a `new URL` with a literal path and `import.meta.url`, and warns of a
+// direct call of `import.meta.resolve`. esbuild warns of `import.meta` in CommonJS, except in a `try` block.
+
+import { spawnSync } from "node:child_process";
+import { existsSync } from "node:fs";
+import modules from "node:module";
+import { dirname, isAbsolute, join } from "node:path";
+import { fileURLToPath } from "node:url";
+import { denoEnvironment } from "./environment.js";
+import { mayRead, mayRun } from "./permissions.js";
+import { IS_DENO } from "./runtime.js";
+
+const ON_PATH = "dlock";
+const PACKAGED = `swift-distributed-locks-${process.platform}-${process.arch}/bin/dlock`;
+/** The versions before 0.6.0, which lack some requests or all. */
+const OLD_VERSION = /^0\.[0-5]\./;
+const SCRIPT_PATH = /^\/.*\.[cm]?[jt]sx?$/;
+const PROBE_TIMEOUT_MS = 5000;
+
+/**
+ * Prefers a dlock in this package, then the one on PATH, and then the one in this platform's npm package. Skips one
+ * that Deno may not run, or that is too old, if another will do.
+ *
+ * The system's dlock comes before the packaged one: its administrator upgrades it, and it knows all sources of users.
+ */
+export function findDlock() {
+    const ownFile = findOwnFile();
+    const origins = [ownFile, findMainScript()].filter((path) => path !== undefined);
+    const installed = [besideModule(ownFile), ON_PATH, ...origins.map(resolvePackaged)];
+    const named = installed.filter((program) => program !== undefined);
+    const candidates = [...new Set([...named, ...origins.flatMap(permittedLinks)])];
+    if (candidates.length === 1) return ON_PATH;
+    return choose(candidates.filter(mayRun)) ?? named.find(exists) ?? ON_PATH;
+}
+
+/** The first program that works, or else the first old one: 0.5.0 still has locks. @param {string[]} programs */
+function choose(programs) {
+    let oldProgram;
+    for (const program of programs) {
+        const version = probe(program);
+        if (version === undefined) continue;
+        if (!OLD_VERSION.test(version)) return program;
+        oldProgram ??= program;
+    }
+    return oldProgram;
+}
+
+/** For a program that cannot be run yet. Its start then prompts, or says what is wrong. @param {string} program */
+function exists(program) {
+    return program !== ON_PATH || probe(program) !== undefined;
+}
+
+/**
+ * Returns what `--version` prints, or undefined if the program is missing. A search of PATH would need more
+ * permissions. After other failures the text is empty, and the real start reports them.
+ * @param {string} program
+ */
+function probe(program) {
+    try {
+        if (IS_DENO) {
+            const command = new Deno.Command(program, { args: ["--version"], stdin: "null", ...denoEnvironment({}) });
+            return new TextDecoder().decode(command.outputSync().stdout);
+        }
+        const { error, stdout } = spawnSync(program, ["--version"], {
+            stdio: ["ignore", "pipe", "ignore"],
+            timeout: PROBE_TIMEOUT_MS,
+        });
+        if (error) throw error;
+        return stdout.toString();
+    } catch (error) {
+        const { code, name } = Object(error);
+        // EACCES is also the answer if PATH has a folder that this user cannot enter.
+        return ["ENOENT", "EACCES", "NotFound", "PermissionDenied"].includes(code ?? name) ? undefined : "";
+    }
+}
+
+/** The file that has this code: this module, mod.cjs, or a bundle. */
+function findOwnFile() {
+    // In a CommonJS bundle, `import.meta.url` is missing, or names the source on the machine that has built it.
+    if (typeof __filename === "string" && isAbsolute(__filename)) return __filename;
+    try {
+        return fileURLToPath(import.meta.url);
+    } catch {
+        // The module comes from the network.
+        return undefined;
+    }
+}
+
+/** With `node -e`, argv[1] is an argument of the program instead. */
+function findMainScript() {
+    const script = process.argv[1] ?? "";
+    return SCRIPT_PATH.test(script) ? script : undefined;
+}
+
+/** `bin/dlock` in this package's folder, which a bundle does not have. @param {string | undefined} ownFile */
+function besideModule(ownFile) {
+    const match = ownFile?.match(/^(.*)\/(src\/find-dlock\.js|mod\.cjs)$/);
+    if (!match) return undefined;
+    const path = `${match[1]}/bin/dlock`;
+    return isVisible(path) ? path : undefined;
+}
+
+/** The real path of the packaged dlock, as the file `origin` would import it. @param {string} origin */
+function resolvePackaged(origin) {
+    try {
+        // Node 18 and CommonJS have no `import.meta.resolve`. In a checkout, Deno's `require.resolve` would prompt.
+        if (!IS_DENO || origin.endsWith("/mod.cjs")) return modules.createRequire(origin).resolve(PACKAGED);
+        const resolve = import.meta.resolve;
+        return fileURLToPath(resolve(PACKAGED));
+    } catch {
+        // The package is not installed, or Node's permissions hide it.
+        return undefined;
+    }
+}
+
+/**
+ * The paths of the packaged dlock in each `node_modules` above `origin`, if Deno may run them. pnpm makes those
+ * packages links, and a permission for a link does not cover its target.
+ * @param {string} origin
+ */
+function permittedLinks(origin) {
+    if (!IS_DENO) return [];
+    const paths = [];
+    for (let path = origin; path !== dirname(path); path = dirname(path)) {
+        paths.push(join(dirname(path), "node_modules", PACKAGED));
+    }
+    return paths.filter((path) => mayRun(path) && (!mayRead(path) || isVisible(path)));
+}
+
+/** Whether a file exists, and the runtime lets the program see that. @param {string} path */
+function isVisible(path) {
+    try {
+        return mayRead(path) && existsSync(path);
+    } catch {
+        // Node's permissions hide it.
+        return false;
+    }
+}
