@@ -1,11 +1,14 @@
 """The examples of docs/start/javascript.md, in Node, and in Deno with the permissions that the page names."""
 
 import json
+import os
+import subprocess
 
-from client_pages import FIRST_LOCK, WHOLE_TASK, ClientPageTests
+from client_pages import FIRST_LOCK, HAS_LOCK, WHOLE_TASK, ClientPageTests
 from javascript import PACKAGE
 from manual import runs
 from support import ROOT, HostTest
+from terminal import TerminalProcess
 
 
 class NodePageTest(ClientPageTests, HostTest):
@@ -21,6 +24,20 @@ class NodePageTest(ClientPageTests, HostTest):
     @runs(FIRST_LOCK, "js")
     def test_the_second_program_waits_and_gets_a_higher_token(self, _):
         self.expect_second_program_to_wait(self.command())
+
+    @runs(FIRST_LOCK, "js")
+    def test_the_program_ends_with_its_input(self, _):
+        program = self.start(*self.command(), stdin=subprocess.DEVNULL)
+        self.expect_success(program)
+        self.assertEqual(len(program.lines(HAS_LOCK)), 1)
+
+    @runs(FIRST_LOCK, "js")
+    def test_ctrl_c_ends_the_program(self, _):
+        program = self.start(*self.command(), kind=TerminalProcess)
+        self.wait_until("the question", lambda: "Press Enter" in program.output(), needs=[program])
+        os.write(program.terminal, b"\x03")
+        self.wait_until("the end of the program", program.has_ended)
+        self.expect_to_become_free("report")
 
     @runs(WHOLE_TASK, "js")
     def test_two_workers_archive_each_file_once(self, _):
