@@ -45,6 +45,8 @@ storeTest("a dropped Locks ends its process, and one that is kept goes on", asyn
 
 storeTest("a dropped Locks keeps its lease, its wait and its campaign", async (store) => {
     const source = `
+        // The stack of a request's call would refer to its Locks.
+        Error.stackTraceLimit = 0;
         const lease = await create().acquire("a");
         await create().acquire("forgotten");
         const wait = create().withLock("a", () => "waited");
