@@ -67,7 +67,7 @@ packaged=$(echo node_modules/swift-distributed-locks-linux-*/bin/dlock)
 expect "npm brings dlock for Node" 0 'Released the lock' without_dlock "$node" classic.js "$store"
 expect "npm brings dlock for require" 0 'has the lock' without_dlock "$node" old.cjs "$store"
 expect "npm brings dlock for Deno" 0 'Released the lock' without_dlock "$deno" run --allow-run="$packaged" classic.js "$store"
-expect "the manual's permission works without dlock" 0 'Released the lock' \
+expect "a permission for both works without dlock" 0 'Released the lock' \
     without_dlock "$deno" run --allow-run="dlock,$packaged" classic.js "$store"
 expect "npm installs it again from its lock file" 0 'added 2 packages' npm ci --offline --no-audit
 expect "Deno names the permission" 1 "allow-run=$(realpath "$packaged")" without_dlock "$deno" run --no-prompt classic.js "$store"
