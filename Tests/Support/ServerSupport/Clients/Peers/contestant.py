@@ -7,13 +7,12 @@ DLOCK and DLOCK_STORE name the program and the store. It prints "ready", and app
     leads LABEL TERM       repeated by a leader, with a check of its lease between two lines
 """
 
-import contextlib
 import os
 import pathlib
 import sys
 import time
 
-from distributed_locks import InvalidRequestError, LockError, LockLostError, Locks
+from distributed_locks import InvalidRequestError, Lease, LockError, Locks, PeriodRun
 
 ROLE, NAME, FOLDER, LABEL, PERIOD_MS, TTL_MS = sys.argv[1:]
 PERIOD = int(PERIOD_MS) / 1000
@@ -26,17 +25,18 @@ def record(line: str) -> None:
         log.write(f"{line}\n".encode())
 
 
+def job(run: PeriodRun) -> None:
+    start = round(run.period_start.timestamp() * 1000)
+    end = round(run.period_end.timestamp() * 1000)
+    record(f"ran {LABEL} {start} {end}")
+    while pathlib.Path(FOLDER, "hang").exists():
+        record(f"hangs {LABEL}")
+        time.sleep(STEP)
+
+
 def attempt(locks: Locks) -> None:
-    with locks.once(NAME, per=PERIOD, ttl=TTL) as run:
-        if not run:
-            return
-        assert run.period_start and run.period_end
-        start = round(run.period_start.timestamp() * 1000)
-        end = round(run.period_end.timestamp() * 1000)
-        record(f"ran {LABEL} {start} {end}")
-        while pathlib.Path(FOLDER, "hang").exists():
-            record(f"hangs {LABEL}")
-            time.sleep(STEP)
+    job_if_due = locks.once(NAME, per=PERIOD, ttl=TTL)(job)
+    job_if_due()
 
 
 def keep_attempting(locks: Locks) -> None:
@@ -50,13 +50,15 @@ def keep_attempting(locks: Locks) -> None:
         time.sleep(STEP)
 
 
+def serve_term(term: Lease) -> None:
+    while True:
+        record(f"leads {LABEL} {term.token}")
+        time.sleep(STEP)
+        term.check()
+
+
 def lead(locks: Locks) -> None:
-    for term in locks.lead(NAME, ttl=TTL, label=LABEL):
-        with contextlib.suppress(LockLostError):
-            while True:
-                record(f"leads {LABEL} {term.token}")
-                time.sleep(STEP)
-                term.check()
+    locks.lead(NAME, ttl=TTL, label=LABEL).run(serve_term)
 
 
 def main() -> None:
