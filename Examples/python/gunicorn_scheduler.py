@@ -10,7 +10,6 @@ from contextlib import suppress
 from threading import Thread
 from typing import Any
 
-from apscheduler.schedulers.background import BackgroundScheduler
 from distributed_locks import Lease, Locks, LocksClosedError, PeriodRun
 
 PERIOD = float(os.environ.get("REPORT_SECONDS", "3600"))
@@ -30,6 +29,9 @@ def report_unless_exiting() -> None:
 
 
 def run_scheduler(term: Lease) -> None:
+    # A gevent worker patches `threading` after it has read this file. A scheduler that was imported before cannot shut down.
+    from apscheduler.schedulers.background import BackgroundScheduler
+
     scheduler = BackgroundScheduler()  # One that was shut down cannot serve another term.
     # It tries often, so that a change of leader skips no period.
     scheduler.add_job(report_unless_exiting, "interval", seconds=PERIOD / 10)

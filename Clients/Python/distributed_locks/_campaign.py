@@ -12,14 +12,16 @@ from collections.abc import Awaitable, Callable, Coroutine
 from contextlib import closing
 from typing import TYPE_CHECKING, NoReturn
 
+from ._canceller import LeaderCanceller
 from ._candidate import Candidate, Election
 from ._client import Client
 from ._errors import InvalidRequestError, LocksClosedError
 from ._functions import check_leader
 from ._lease import Lease
-from ._log import log
+from ._log import log, warn
 from ._options import LeadOptions, Name
 from ._typing import Self
+from ._warnings import enter_block, warn_once
 
 _USE_RUN_ASYNC = "run() cannot await an async function. Write 'await campaign.run_async(...)'."
 _USE_RUN = "run_async() needs an async function. Pass a plain one to run(), in a thread."
@@ -43,6 +45,8 @@ class Campaign:
         check_leader(function)
         if inspect.iscoroutinefunction(function):
             raise InvalidRequestError(_USE_RUN_ASYNC)
+        if asyncio._get_running_loop() is not None:
+            warn_once("blocked loop", "run() blocks the event loop until the campaign ends. Use run_async(), or a thread.")
         with closing(Candidate(self._election)) as candidate:
             while term := candidate.next_term():
                 try:
@@ -53,7 +57,9 @@ class Campaign:
                         raise
 
     async def run_async(self, function: Callable[[Lease], Awaitable[object]]) -> None:
-        """Like `run`. A loss, `stop()` and `Locks.close()` cancel the function.
+        """Like `run`. A loss, `stop()` and `Locks.close()` cancel the function, so stop its work in a `finally`.
+
+        If the function is in `term.wait_lost_async`, that returns instead. A cancellation stops no other thread or task.
 
         An error that ends the campaign is also logged, since its task is often not awaited before the shutdown.
         """
@@ -107,19 +113,33 @@ async def _serve_terms(candidate: Candidate, function: Callable[[Lease], Awaitab
 
 
 async def _lead_async(function: Callable[[Lease], Awaitable[object]], term: Lease) -> None:
-    """Returns normally if a loss or a stop has cancelled the function. Any other cancellation passes."""
-    canceller = term._cancel_task_on_loss(on_stop=True)
+    """Returns normally if a loss or a stop has cancelled the function. Any other cancellation passes.
+
+    The function has a task of its own. Otherwise it could swallow a cancellation of the campaign, which would lead again.
+    """
+    task = asyncio.create_task(_call_async(function, term))
+    canceller = term._leader_canceller = LeaderCanceller(task, term._request)
     try:
-        work = function(term)
-        if not inspect.isawaitable(work):
-            raise InvalidRequestError(_USE_RUN)
-        await work
-    except BaseException as error:
-        is_own = canceller.undo()
-        if not (is_own and isinstance(error, asyncio.CancelledError)):
-            raise
-    else:
-        canceller.undo()
+        # `gather` passes a cancellation on, waits for the task, and then raises it, however the task has ended.
+        await asyncio.gather(task, return_exceptions=True)
+    except asyncio.CancelledError:
+        error = None if task.cancelled() else task.exception()
+        if isinstance(error, Exception):
+            log(logging.WARNING, f"The leader of {term._request.title} has failed during its cancellation.", error)
+        raise
+    if task.cancelled():
+        if canceller.has_cancelled:
+            return
+        warn(f"The campaign for {term._request.title} has ended, since its function has raised CancelledError.")
+    task.result()
+
+
+async def _call_async(function: Callable[[Lease], Awaitable[object]], term: Lease) -> None:
+    enter_block(term._child, term._request)
+    work = function(term)
+    if not inspect.isawaitable(work):
+        raise InvalidRequestError(_USE_RUN)
+    await work
 
 
 class Terms:

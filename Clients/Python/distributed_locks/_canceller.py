@@ -4,47 +4,78 @@ from __future__ import annotations
 
 import asyncio
 import sys
+from collections.abc import Iterator
+from contextlib import contextmanager
 from functools import partial
 
 from ._request import Request
 from ._tasks import call_in_loop
 
 
-class Canceller:
-    """Cancels a task once, if its lease is lost before the release. With `on_stop`, also if its campaign is stopped."""
+class BlockCanceller:
+    """Cancels the task of an `async with` block once, if its lease is lost before the release."""
 
-    def __init__(self, task: asyncio.Task[object] | None, request: Request, *, on_stop: bool = False) -> None:
+    def __init__(self, task: asyncio.Task[object], request: Request) -> None:
         self._task = task
         self._request = request
-        self._on_stop = on_stop
         self._cancelled = False
-        if task is None:  # Other code than a task drives the coroutine.
-            return
         if sys.version_info >= (3, 11):
             self._earlier_cancellations = task.cancelling()
         request.bind(task)
         # A callback runs while the task is suspended, so the cancellation arrives inside the block.
-        request.on_change(partial(call_in_loop, task.get_loop(), self._cancel_if_needed))
-        if self._cause() is not None:
+        request.on_change(partial(call_in_loop, task.get_loop(), self._cancel_if_lost))
+        if request.error is not None:
             request.wake()
 
-    def _cause(self) -> str | None:
-        if self._request.error is not None:
-            return str(self._request.error)
-        if self._on_stop and self._request.asked_to_end:
-            return f"The campaign for {self._request.title} was stopped."
-        return None
-
-    def _cancel_if_needed(self) -> None:
-        cause = self._cause()
-        if self._task is None or cause is None:
-            return
-        if self._request.in_use and not self._cancelled:
-            self._cancelled = self._task.cancel(cause)
+    def _cancel_if_lost(self) -> None:
+        if self._request.error is not None and self._request.in_use and not self._cancelled:
+            self._cancelled = self._task.cancel(str(self._request.error))
 
     def undo(self) -> bool:
-        """Returns whether this object, and nothing else, has cancelled the task. Begin the release before any `await`."""
+        """Returns whether the loss, and nothing else, has cancelled the task."""
         self._request.bind(None)
-        if sys.version_info >= (3, 11) and self._task is not None and self._cancelled:
+        if sys.version_info >= (3, 11) and self._cancelled:
             return self._task.uncancel() <= self._earlier_cancellations
         return self._cancelled
+
+
+class LeaderCanceller:
+    """Cancels the task of a leader's function once, at a loss or a stop.
+
+    It spares a task that learns of the end from `wait_lost_async`: the code after that wait stops the work, and a
+    cancellation would skip or interrupt it.
+    """
+
+    def __init__(self, task: asyncio.Task[None], request: Request) -> None:
+        self.has_cancelled = False
+        self.loop = task.get_loop()
+        self._task = task
+        self._request = request
+        self._is_watching = False
+        self._was_told = False
+        request.on_change(partial(call_in_loop, self.loop, self._cancel_if_needed))
+        if request.work_should_end:
+            request.wake()
+
+    @contextmanager
+    def watching(self) -> Iterator[None]:
+        """Surrounds a wait for the loss, in any task."""
+        if asyncio._get_running_loop() is not self.loop or asyncio.current_task() is not self._task:
+            yield
+            return
+        self._is_watching = True
+        try:
+            yield
+            self._was_told = self._request.work_should_end
+        finally:
+            self._is_watching = False
+            if self._request.work_should_end:  # The wait may have ended otherwise, as by `asyncio.timeout`.
+                self.loop.call_soon(self._cancel_if_needed)
+
+    def _cancel_if_needed(self) -> None:
+        if self.has_cancelled or self._is_watching or self._was_told:
+            return
+        if self._request.error is not None:
+            self.has_cancelled = self._task.cancel(str(self._request.error))
+        elif self._request.asked_to_end:
+            self.has_cancelled = self._task.cancel(f"The campaign for {self._request.title} was stopped.")

@@ -4,10 +4,11 @@ from __future__ import annotations
 
 import asyncio
 import math
+from contextlib import nullcontext
 from datetime import datetime
 from typing import NoReturn, cast
 
-from ._canceller import Canceller
+from ._canceller import BlockCanceller, LeaderCanceller
 from ._child import Child
 from ._errors import InvalidRequestError, LockError, LockLostError
 from ._operations import JobRequest
@@ -22,10 +23,12 @@ from ._warnings import enter_block
 class Lease:
     """Locks that are held until `release()`, or the end of a `with` block. Dropping the object does not release them."""
 
+    _leader_canceller: LeaderCanceller | None = None  # Only for a term of `run_async`.
+
     def __init__(self, child: Child, request: Request) -> None:
         self._child = child
         self._request = request
-        self._canceller: Canceller | None = None
+        self._canceller: BlockCanceller | None = None
 
     @property
     def token(self) -> int:
@@ -63,14 +66,20 @@ class Lease:
         `while not lease.wait_lost(timeout=1): work()`. With no timeout or with 0, only a loss gives True.
         """
         limit = _limit(timeout)
+        leader = self._leader_canceller
+        if leader is not None and limit > 0 and asyncio._get_running_loop() is leader.loop:
+            message = "wait_lost() would block the event loop. Pass an async function to run_async(), and await wait_lost_async()."
+            raise self._request.named(InvalidRequestError(message))
         is_lost = self._child.wait_lost(self._request, limit)
         return is_lost or self._ends_loop(limit)
 
     async def wait_lost_async(self, timeout: Duration | None = None) -> bool:
-        """Like `wait_lost`. Inside `async with`, the loss also cancels the task."""
+        """Like `wait_lost`. Inside `async with`, the loss also cancels the task. Under `run_async`, it then does not."""
         limit = _limit(timeout)
-        is_lost = await self._child.wait_lost_async(self._request, limit)
-        return is_lost or self._ends_loop(limit)
+        leader = self._leader_canceller
+        with nullcontext() if leader is None or limit == 0 else leader.watching():
+            is_lost = await self._child.wait_lost_async(self._request, limit)
+            return is_lost or self._ends_loop(limit)
 
     def _ends_loop(self, limit: float) -> bool:
         """After a stop or a release, each wait returns at once. A loop that is paced by the timeout would then spin."""
@@ -113,12 +122,13 @@ class Lease:
         self._cancel_task_on_loss()
         return self
 
-    def _cancel_task_on_loss(self, *, on_stop: bool = False) -> Canceller:
-        if self._canceller is not None:
+    def _cancel_task_on_loss(self) -> None:
+        if self._canceller is not None or self._leader_canceller is not None:
             message = "This lease is already in an 'async with' block, or in run_async(). Use check() in other tasks."
             raise self._request.named(InvalidRequestError(message))
-        self._canceller = Canceller(asyncio.current_task(), self._request, on_stop=on_stop)
-        return self._canceller
+        task = asyncio.current_task()
+        if task is not None:
+            self._canceller = BlockCanceller(task, self._request)
 
     async def __aexit__(self, kind: object, raised: BaseException | None, traceback: object) -> None:
         if isinstance(raised, GeneratorExit):  # A coroutine that is being closed cannot wait.

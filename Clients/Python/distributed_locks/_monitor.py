@@ -8,6 +8,7 @@ Closing the child's input releases all its locks. So the thread closes it only w
 
 from __future__ import annotations
 
+import logging
 import subprocess
 from _queue import Empty
 from collections.abc import Callable
@@ -161,6 +162,8 @@ class MonitorThread:
         connection = self._connection
         if connection.ready and not request.is_recording(now):
             request.pass_time(elapsed)
+        if warning := request.warning_after(elapsed):
+            connection.log.add(logging.WARNING, warning)
         if request.held:
             connection.enforce_deadline(request, now)
             connection.monitor_wakes_at = min(connection.monitor_wakes_at, request.deadline)

@@ -12,6 +12,7 @@ from ._errors import InvalidRequestError
 from ._lease import PeriodRun, Run
 from ._log import log
 from ._operations import JobRequest
+from ._options import check_schedule
 from ._scope import Scope
 from ._status import Skipped, SkipReason, skipped_from
 from ._typing import ParamSpec
@@ -116,6 +117,7 @@ class OnceScope(Scope, Generic[_Run_co]):
         client = self._client
         [name] = self._request.names
         options = self._request.given_options
+        check_schedule(options)
         return run_if_due(function, lambda: OnceScope(client, JobRequest(name, options, outlasts_dead_holder=True)))
 
     def _begin(self, child: Child, request: JobRequest) -> _Run_co | None:

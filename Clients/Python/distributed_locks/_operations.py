@@ -15,6 +15,7 @@ Outcome = Literal["not_started", "succeeded", "failed"]
 _DEFAULT_TTL_SECONDS = 30.0
 # A store frees the lock of a dead holder a little after its lease: ZooKeeper by up to a tick, which is 2 s by default.
 _LEASE_MARGIN_SECONDS = 5.0
+_OVERRUN_SECONDS = 5.0  # How long a leader may take to end its work without a warning.
 
 
 class JobRequest(Request):
@@ -72,6 +73,7 @@ class TermRequest(Request):
     op = "lead"
     option_names = ("ttl", "label")
     is_for_all_machines = True
+    _overrun = 0.0
 
     def stop(self) -> None:
         """Fails a wait. A leader keeps its lock, since its work still runs. A signal handler needs no mutex."""
@@ -83,6 +85,19 @@ class TermRequest(Request):
     def handle_close(self) -> None:
         self.asked_to_end = True
         self.wake()
+
+    def warning_after(self, seconds: float) -> str | None:
+        """Nothing else would tell of a leader that never looks at its term: a loss is logged when the work has ended."""
+        if not (self.in_use and self.work_should_end) or self._overrun >= _OVERRUN_SECONDS:
+            return None
+        self._overrun += seconds
+        if self._overrun < _OVERRUN_SECONDS:
+            return None
+        cause = "its campaign was stopped" if self.error is None else "it has lost the leadership"
+        return (
+            f"The leader of {self.title} still runs, {_OVERRUN_SECONDS:g} s after {cause}. "
+            "It must stop its work and return when term.wait_lost() returns."
+        )
 
 
 class _Query(Request):

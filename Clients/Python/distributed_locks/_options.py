@@ -9,13 +9,14 @@ import json
 import reprlib
 from collections.abc import Callable, Mapping, Sequence
 from datetime import datetime, timedelta, timezone, tzinfo
-from typing import Any, Literal, TypedDict, Union
+from typing import Any, Literal, TypedDict, Union, get_args
 
 from ._errors import InvalidRequestError
 
 Name = Union[str, bytes]
 Names = Union[str, bytes, Sequence[Name]]
 Duration = Union[float, timedelta]
+CalendarPeriod = Literal["hour", "day", "week", "month"]
 
 _MAX_BYTES = 2**20 - 128  # The rest of the line is for `op`, `id` and `clock`.
 _MAX_NUMBER = 2**53
@@ -44,7 +45,7 @@ class LeadOptions(TypedDict, total=False):
 
 
 class PeriodOptions(LeadOptions, total=False):
-    each: Literal["hour", "day", "week", "month"] | None
+    each: CalendarPeriod | None
     zone: str | tzinfo | None
     per: Duration | None
     start: datetime | None
@@ -124,6 +125,7 @@ def _name(name: object) -> object:
         return name
     if isinstance(name, bytes):
         return {"hex": name.hex()}
+    _refuse_function(name, "lock")
     raise InvalidRequestError(f"A name must be str or bytes, not {type(name).__name__}. Put several names in a list.")
 
 
@@ -168,8 +170,24 @@ def encode_options(fields: dict[str, object], options: Mapping[str, object], opt
 
 def one_name(name: object, function: str) -> Name:
     if not isinstance(name, (str, bytes)):
+        _refuse_function(name, function)
         raise InvalidRequestError(f"{function}() takes one name, which is str or bytes, not {type(name).__name__}.")
     return name
+
+
+def _refuse_function(name: object, method: str) -> None:
+    """A decorator without its parentheses gets the function as its name."""
+    if callable(name):
+        raise InvalidRequestError(f'{method}() takes a name, not a function. Write locks.{method}("name", ...).')
+
+
+def check_schedule(options: Mapping[str, object]) -> None:
+    """For a decorator, whose first request can come long after the start of the program."""
+    if sum(options.get(option) is not None for option in ("each", "per", "slot")) != 1:
+        raise InvalidRequestError("A job needs exactly one of each, per and slot.")
+    each = options.get("each")
+    if each is not None and each not in get_args(CalendarPeriod):
+        raise InvalidRequestError(f"each must be one of {', '.join(get_args(CalendarPeriod))}; not {_shown(each)}.")
 
 
 def name_bytes(name: Name) -> bytes:

@@ -149,6 +149,10 @@ class Request:
     def handle_close(self) -> None:
         """Called, possibly more than once, when the program has closed its `Locks`."""
 
+    def warning_after(self, seconds: float) -> str | None:
+        """Called as time passes. Returns a warning if the program is late."""
+        return None
+
     def first_line(self, clock: float) -> bytes:
         return b'{"op":"%b","id":%d,"clock":%.6f,%b}\n' % (self.op.encode(), self.id, clock, self._fields)
 

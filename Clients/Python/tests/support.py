@@ -115,6 +115,7 @@ class LocksTest(unittest.TestCase):
         self.locks = self.open(self.dlock)
         self.rival = self.open(DLOCK)
         self.forget_warnings()
+        self.patch("_operations._OVERRUN_SECONDS", 10 * WAIT)  # A slow machine must not add a warning.
 
     def forget_warnings(self):
         """Lets the warnings come again that a process gets only once."""

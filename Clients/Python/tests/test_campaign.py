@@ -6,6 +6,7 @@
 import asyncio
 import threading
 import unittest
+from contextlib import suppress
 from unittest import mock
 
 from distributed_locks import InvalidRequestError, LockLostError, LocksClosedError
@@ -58,6 +59,21 @@ class RunTests(LocksTest):
             self.assertIsInstance(error, expected)
             self.assert_becomes_free("a")
 
+    def test_a_leader_that_ignores_a_loss_or_a_stop_gets_a_warning(self):
+        self.patch("_operations._OVERRUN_SECONDS", 0.001)
+        self.patch("_monitor.TICK_SECONDS", 0.01)
+        campaign = self.locks.lead("a")
+        endings = [(lambda: simulate_loss(self.locks, "a"), "has lost the leadership"), (campaign.stop, "was stopped")]
+
+        def lead(term):
+            end, cause = endings.pop(0)
+            end()
+            wait_until(lambda: any("still runs" in warning and cause in warning for warning in caught))
+
+        with recorded_warnings() as caught:
+            campaign.run(lead)
+        self.assertEqual(["still runs" in warning for warning in caught], [True, False, True])
+
     def test_a_function_that_cannot_lead_is_refused_in_a_standby(self):
         def generator(term):
             yield
@@ -102,6 +118,72 @@ class AsyncRunTests(LocksTest):
         await asyncio.sleep(0)  # No cancellation is left over.
         self.assertEqual((cleanups, len(caught)), ([True, True], 1))
         self.rival.try_acquire("a").release()
+
+    @in_loop
+    async def test_a_function_that_waits_for_the_loss_is_not_cancelled(self):
+        campaign = self.locks.lead("a")
+        endings = [lambda: simulate_loss(self.locks, "a"), campaign.stop]
+        results = []
+
+        async def lead(term):
+            asyncio.get_running_loop().call_soon(endings.pop(0))
+            is_lost = await term.wait_lost_async()
+            await asyncio.sleep(0.01)
+            results.append(is_lost)
+
+        with recorded_warnings():
+            await campaign.run_async(lead)
+        self.assertEqual(results, [True, False])
+
+    @in_loop
+    async def test_an_earlier_wait_and_a_wait_in_another_task_do_not_prevent_the_cancellation(self):
+        campaign = self.locks.lead("a")
+
+        async def lead(term):
+            self.assertFalse(await term.wait_lost_async(0.001))
+            asyncio.get_running_loop().call_later(0.01, campaign.stop)
+            await asyncio.gather(term.wait_lost_async(), for_ever())
+
+        await campaign.run_async(lead)
+        self.rival.try_acquire("a").release()
+
+    @in_loop
+    async def test_the_function_cannot_swallow_a_cancellation_of_the_campaign(self):
+        async def swallow(term):
+            task.cancel()
+            with suppress(asyncio.CancelledError):
+                await for_ever()
+
+        async def clean_up_after_a_loss(term):
+            simulate_loss(self.locks, "a")
+            try:
+                await for_ever()
+            finally:
+                task.cancel()
+                await for_ever()
+
+        for function in (swallow, clean_up_after_a_loss):
+            task = asyncio.create_task(self.locks.lead("a").run_async(function))
+            await asyncio.wait([task])
+            self.assertTrue(task.cancelled())
+            self.assert_becomes_free("a")
+
+    @in_loop
+    async def test_mistakes_that_would_block_or_end_the_campaign_in_silence_are_reported(self):
+        async def leak_cancellation(term):
+            raise asyncio.CancelledError
+
+        stopped = self.locks.lead("a")
+        stopped.stop()
+        with recorded_warnings() as caught:
+            with self.assertRaisesRegex(InvalidRequestError, "would block the event loop"):
+                await self.locks.lead("a").run_async(lambda term: term.wait_lost())
+            with self.assertRaises(asyncio.CancelledError):
+                await self.locks.lead("a").run_async(leak_cancellation)
+            stopped.run(print)
+        self.assertEqual(len(caught), 3)
+        self.assertIn("has raised CancelledError", caught[1])
+        self.assertIn("run() blocks the event loop", caught[2])
 
     @in_loop
     async def test_a_close_cancels_the_function(self):

@@ -77,6 +77,12 @@ class JobDecoratorTests(LocksTest):
         self.assertRaises(TypeError, send, "sales", run=None)
         self.assertEqual(send("sales"), "sales")
 
+    def test_a_wrong_schedule_and_missing_parentheses_are_refused_at_the_definition(self):
+        for options in ({}, {"each": "daily"}, {"each": "day", "slot": "1"}):
+            self.assertRaisesRegex(InvalidRequestError, "each", self.locks.once("a", **options), print)
+        for decorator in (self.locks.once, self.locks.lock):
+            self.assertRaisesRegex(InvalidRequestError, "takes a name, not a function", decorator, print)
+
     def test_a_failure_is_retried_at_least_once(self):
         job = self.locks.once("a", **AT_LEAST_ONCE)(lambda divisor: 1 // divisor)
         self.assertRaises(ZeroDivisionError, job, 0)
