@@ -13,6 +13,17 @@ LANGUAGES = ("sh", "python", "js")
 DENO = "A leader in Deno on ZooKeeper"
 SHUTDOWN = "Graceful shutdown"
 LEADING = "leading in term"
+REFERENCE_PRELUDE = """
+import { setTimeout as sleep } from "node:timers/promises";
+import { Locks } from "swift-distributed-locks";
+
+const locks = new Locks();
+
+function runScheduler(signal, token) {
+  console.log(`leading in term ${token}`);
+  return sleep(600_000, undefined, { signal });
+}
+"""
 
 
 class ElectionsPageTest(PageTests, HostTest):
@@ -78,6 +89,15 @@ class ElectionsPageTest(PageTests, HostTest):
     def test_the_first_example_ends_with_the_shutdown_of_the_page_also_after_a_loss(self, language):
         self.blocks = [self.with_shutdown(self.blocks[0])]
         first, second = self.start_leader_and_standby(self.example())
+        self.revoke_leadership()
+        self.expect_takeover(first, second)
+        self.wait_for_waiters("scheduler", 1, needs=[first, second])
+        self.expect_term_to_end(first, second)
+
+    def test_the_leader_of_the_javascript_reference_ends_on_term_also_after_a_loss(self):
+        [fragment] = code_blocks("docs/reference/javascript.md")["Leaders", "js"]
+        (self.folder / "leader.mjs").write_text(REFERENCE_PRELUDE + fragment)
+        first, second = self.start_leader_and_standby([self.program("node"), "leader.mjs"])
         self.revoke_leadership()
         self.expect_takeover(first, second)
         self.wait_for_waiters("scheduler", 1, needs=[first, second])

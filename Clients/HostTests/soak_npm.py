@@ -3,7 +3,7 @@
 import shutil
 
 from javascript import PACKAGE, JavaScriptTest
-from support import ROOT
+from support import DLOCK, ROOT
 
 
 class TarballTest(JavaScriptTest):
@@ -51,6 +51,13 @@ class TarballTest(JavaScriptTest):
         for bundle in "dist/imports.mjs.cjs", "dist/requires.cjs.cjs":
             self.expect_locks_to_work(self.node, bundle)
             self.expect_lock_without_dlock_on_path(self.node, bundle)
+
+    def test_a_bundle_of_the_commonjs_module_finds_a_dlock_in_bin_beside_it(self):
+        self.copy_programs("requires.cjs", "work.mjs")
+        self.run_to_end(self.program("esbuild"), "requires.cjs", "--bundle", "--platform=node", "--outfile=dist/bundle.cjs")
+        (self.folder / "dist/bin").mkdir()
+        (self.folder / "dist/bin/dlock").symlink_to(DLOCK)
+        self.expect_lock_without_dlock_on_path(self.node, "dist/bundle.cjs")
 
     def test_require_finds_the_packaged_dlock(self):
         self.copy_programs("requires.cjs", "work.mjs")

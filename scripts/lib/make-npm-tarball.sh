@@ -21,7 +21,7 @@ cd "$work"
 
 # CommonJS has no import.meta. Only src/find-dlock.js reads it, and finds dlock without it.
 esbuild mod.js --bundle --platform=node --target=node18 --format=cjs --log-level=warning \
-    --banner:js='"use strict";' --outfile=mod.cjs
+    --define:globalThis.isLocksModCjs=true --banner:js='"use strict";' --outfile=mod.cjs
 cp mod.d.ts mod.d.cts
 
 # A checkout has neither file, so only the tarball's manifest names them. It does not depend on the packages of

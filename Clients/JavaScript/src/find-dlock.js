@@ -12,6 +12,8 @@ import { denoEnvironment } from "./environment.js";
 import { mayRead, mayRun } from "./permissions.js";
 import { IS_DENO } from "./runtime.js";
 
+/** The build of mod.cjs replaces this expression. No such global exists. */
+const IS_MOD_CJS = /** @type {{isLocksModCjs?: true}} */ (globalThis).isLocksModCjs === true;
 const ON_PATH = "dlock";
 const PACKAGED = `swift-distributed-locks-${process.platform}-${process.arch}/bin/dlock`;
 /** The versions before 0.6.0, which lack some requests or all. */
@@ -94,11 +96,12 @@ function findMainScript() {
     return SCRIPT_PATH.test(script) ? script : undefined;
 }
 
-/** `bin/dlock` in this package's folder, which a bundle does not have. @param {string | undefined} ownFile */
+/** `bin/dlock` beside mod.js, or beside the file that has the code of mod.cjs. @param {string | undefined} ownFile */
 function besideModule(ownFile) {
-    const match = ownFile?.match(/^(.*)\/(src\/find-dlock\.js|mod\.cjs)$/);
-    if (!match) return undefined;
-    const path = `${match[1]}/bin/dlock`;
+    if (ownFile === undefined) return undefined;
+    // In a bundle of the ES modules, the folder above this code is not the package's.
+    if (!IS_MOD_CJS && !ownFile.endsWith("/src/find-dlock.js")) return undefined;
+    const path = join(dirname(ownFile), IS_MOD_CJS ? "bin/dlock" : "../bin/dlock");
     return isVisible(path) ? path : undefined;
 }
 
