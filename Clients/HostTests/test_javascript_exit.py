@@ -21,6 +21,17 @@ class ExitTest(ContainerTest):
         output, _ = self.run_in_container(self.node(), "process.exit", "unnoticed")
         self.assertEqual(output, CLEANED_UP)
 
+    def test_nothing_is_released_under_a_file_operation_a_child_or_a_later_handler(self):
+        for variant in "file", "child", "emit":
+            _, is_released = self.run_in_container(self.node(), "process.exit", variant, release_seconds=3)
+            self.assertFalse(is_released, variant)
+
+    def test_a_service_of_systemd_leaves_the_release_to_dlock(self):
+        (self.folder / "systemd").symlink_to(self.program("sh"))
+        systemd = ["./systemd", "-c", '"$@"; exit', "sh"]
+        _, is_released = self.run_in_container([*systemd, *self.node()], "process.exit", release_seconds=3)
+        self.assertFalse(is_released)
+
     def test_nothing_is_released_under_a_thread_that_still_runs(self):
         for runtime in self.node(), self.deno():
             _, is_released = self.run_in_container(runtime, "process.exit", "thread", release_seconds=3)

@@ -1,6 +1,7 @@
 // Exits with a lease. The arguments are DLOCK NAME ENDING [VARIANT].
 
-import { writeSync } from "node:fs";
+import { spawn } from "node:child_process";
+import { promises as files, writeSync } from "node:fs";
 import process from "node:process";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Worker } from "node:worker_threads";
@@ -23,6 +24,10 @@ if ("Deno" in globalThis) addEventListener("unload", cleanUp);
 // The client notices these listeners at its next request, and at its timer, which is due within a second.
 if (variant === "timer") await sleep(1100);
 else if (variant !== "unnoticed") await locks.connect();
+
+if (variant === "file") files.writeFile("copy", "text");
+if (variant === "child") spawn("sleep", ["600"], { stdio: "ignore" });
+if (variant === "emit") process.emit = process.emit.bind(process); // As signal-exit does.
 
 if (ending === "process.exit") process.exit(0);
 if (ending === "Deno.exit") Deno.exit(0);

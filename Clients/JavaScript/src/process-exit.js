@@ -1,9 +1,11 @@
 // Releases the locks at the exit of a container's program.
 //
 // dlock releases them when the program has ended. But when PID 1 ends, the kernel kills dlock at that moment. So the
-// exit waits for the release, after the last code that could still work under a lock.
+// exit waits for the release, after the last code that could still work under a lock. In doubt nothing is
+// released: a lock that lasts until its lease ends is better than two holders.
 
 import { isMainThread } from "node:worker_threads";
+import { readProc } from "./proc.js";
 import { IS_DENO, sleep } from "./runtime.js";
 
 /** @import { Worker } from "node:worker_threads" */
@@ -12,8 +14,9 @@ import { IS_DENO, sleep } from "./runtime.js";
 /** The longest wait is 6 s, since dlock gives the store 5 s to confirm a release. */
 const WAIT_STEPS = 1200;
 const WAIT_STEP_MS = 5;
-/** A shell or an init as PID 1 ends with its child. */
-const ENDS_CONTAINER = isMainThread && (process.pid === 1 || process.ppid === 1);
+const ENDS_CONTAINER = isMainThread && process.platform === "linux" && endsWithProgram();
+/** File operations and child processes, as `getActiveResourcesInfo` names them. They go on during the exit. */
+const BACKGROUND_WORK = ["FSReqCallback", "FSReqPromise", "ProcessWrap"];
 /** Marks the exit listener of each copy of this package, since only one of them can be the last. */
 const IS_CLIENTS_LISTENER = Symbol.for("swift-distributed-locks.isClientsListener");
 
@@ -26,6 +29,12 @@ const ownThreads = new WeakSet();
 let haveExitListenersRun = false;
 /** Deno also has the event `unload`, which comes before or after `exit`. */
 let haveUnloadListenersRun = !IS_DENO;
+
+/** Whether PID 1 ends with this program. A shell or a container's init does; systemd lets dlock release. */
+function endsWithProgram() {
+    if (process.pid === 1) return true;
+    return process.ppid === 1 && readProc("1/comm") !== "systemd\n";
+}
 
 /** @param {Release} release @returns {() => void} Removes it. */
 export function atContainerExit(release) {
@@ -77,10 +86,18 @@ function onUnload() {
     releaseIfLast();
 }
 
+function mayWorkGoOn() {
+    if ([...threads].some((thread) => !ownThreads.has(thread))) return true;
+    // Packages such as signal-exit replace `emit`, and run their handlers after all listeners.
+    if (Object.hasOwn(process, "emit")) return true;
+    // The client's own child does not keep the program alive, so it is not listed. Older Deno lacks the function.
+    const resources = process.getActiveResourcesInfo?.() ?? [];
+    return resources.some((resource) => BACKGROUND_WORK.includes(resource));
+}
+
 function releaseIfLast() {
     if (!haveExitListenersRun || !haveUnloadListenersRun) return;
-    // A thread may work under a lock until the process ends.
-    if ([...threads].some((thread) => !ownThreads.has(thread))) return;
+    if (mayWorkGoOn()) return;
     let pending = [...releases].map((release) => release());
     for (let step = 0; step < WAIT_STEPS; step++) {
         pending = pending.filter((isDone) => !isDone());

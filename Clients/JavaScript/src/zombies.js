@@ -3,8 +3,8 @@
 // Only the thread that has started a process can reap it, and a thread that is terminated runs no more code. So the
 // warning comes from a later thread. Threads share no state, so each of them warns once.
 
-import { readFileSync } from "node:fs";
 import { isMainThread } from "node:worker_threads";
+import { readProc } from "./proc.js";
 import { IS_DENO } from "./runtime.js";
 
 /** Fewer zombies may be processes that a live thread is about to reap. */
@@ -32,13 +32,4 @@ function hasManyZombies() {
         if (count === LEAST_ZOMBIES) return true;
     }
     return false;
-}
-
-/** Empty if the process is gone, the system has no /proc, or Node's permissions hide it. @param {string} path */
-function readProc(path) {
-    try {
-        return readFileSync(`/proc/${path}`, "utf8");
-    } catch {
-        return "";
-    }
 }

@@ -11,9 +11,10 @@ import { DLOCK, IS_DENO, storeTest } from "./support.js";
  * The `onWarning` of that `Locks` refers to it, as a closure in a reloaded module does.
  */
 function runWithCollector(store, source) {
-    const dlock = store.script(`"${DLOCK}" "$@"; touch "$DLOCK_STORE.ended"`);
+    // A dlock outlives the program. If it created a file at its end, the removal of the test's folder could fail.
+    const dlock = store.script(`touch "$DLOCK_STORE.runs"; "${DLOCK}" "$@"; rm -f "$DLOCK_STORE.runs"`);
     const preamble = `
-        const { existsSync, rmSync } = await import("node:fs");
+        const { existsSync } = await import("node:fs");
         const { setTimeout: pause } = await import("node:timers/promises");
         const create = () => new Locks("${store.url}", { dlock: "${dlock}", onWarning() {} });
 
@@ -24,12 +25,11 @@ function runWithCollector(store, source) {
 
         async function collect() {
             await dropIdleLocks();
-            for (let round = 0; !existsSync("${store.url}-idle.ended"); round++) {
+            for (let round = 0; existsSync("${store.url}-idle.runs"); round++) {
                 if (round === 3000) throw new Error("The dlock of a dropped Locks still runs.");
                 gc();
                 await pause(20);
             }
-            rmSync("${store.url}-idle.ended");
         }`;
     const flags = IS_DENO ? ["--v8-flags=--expose-gc", "--allow-read", "--allow-write"] : ["--expose-gc"];
     return store.program(`${preamble}\n${source}`, dlock, { flags });
@@ -39,8 +39,23 @@ storeTest("a dropped Locks ends its process, and one that is kept goes on", asyn
     const source = `
         await locks.withLock("a", () => {});
         await collect();
-        await locks.withLock("a", () => console.log(existsSync("${store.url}.ended")));`;
-    assert.equal(await runWithCollector(store, source), "false\n");
+        console.log(existsSync("${store.url}.runs"));
+        await locks.withLock("a", () => {});`;
+    assert.equal(await runWithCollector(store, source), "true\n");
+});
+
+storeTest("a Locks with an open request is not collected, so its warnings still arrive", async (store) => {
+    const source = `
+        Error.stackTraceLimit = 0;
+        async function acquireAndDrop() {
+            const dropped = create();
+            await dropped.acquire("a");
+            return new WeakRef(dropped);
+        }
+        const dropped = await acquireAndDrop();
+        await collect();
+        console.log(dropped.deref() instanceof Locks);`;
+    assert.equal(await runWithCollector(store, source), "true\n");
 });
 
 storeTest("a dropped Locks keeps its lease, its wait and its campaign", async (store) => {
