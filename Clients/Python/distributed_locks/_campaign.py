@@ -59,7 +59,8 @@ class Campaign:
     async def run_async(self, function: Callable[[Lease], Awaitable[object]]) -> None:
         """Like `run`. A loss, `stop()` and `Locks.close()` cancel the function, so stop its work in a `finally`.
 
-        If the function is in `term.wait_lost_async`, that returns instead. A cancellation stops no other thread or task.
+        If the function is in `term.wait_lost_async`, that returns, and the cancellation follows 3 s later. A cancellation
+        stops no other thread or task.
 
         An error that ends the campaign is also logged, since its task is often not awaited before the shutdown.
         """

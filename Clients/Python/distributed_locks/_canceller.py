@@ -8,8 +8,11 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from functools import partial
 
+from ._log import warn
 from ._request import Request
 from ._tasks import call_in_loop
+
+_GRACE_SECONDS = 3.0  # With the default lease, a loss is reported 5 s before another process can lead.
 
 
 class BlockCanceller:
@@ -42,8 +45,8 @@ class BlockCanceller:
 class LeaderCanceller:
     """Cancels the task of a leader's function once, at a loss or a stop.
 
-    It spares a task that learns of the end from `wait_lost_async`: the code after that wait stops the work, and a
-    cancellation would skip or interrupt it.
+    A task that learns of the end from `wait_lost_async` gets a grace first: the code after that wait stops the work, and a
+    cancellation would skip or interrupt it. But the task may also go on, or wait for the endless children of a TaskGroup.
     """
 
     def __init__(self, task: asyncio.Task[None], request: Request) -> None:
@@ -52,7 +55,7 @@ class LeaderCanceller:
         self._task = task
         self._request = request
         self._is_watching = False
-        self._was_told = False
+        self._grace: asyncio.TimerHandle | None = None
         request.on_change(partial(call_in_loop, self.loop, self._cancel_if_needed))
         if request.work_should_end:
             request.wake()
@@ -66,14 +69,29 @@ class LeaderCanceller:
         self._is_watching = True
         try:
             yield
-            self._was_told = self._request.work_should_end
+            if self._request.work_should_end and self._grace is None:
+                self._grace = self.loop.call_later(_GRACE_SECONDS, self._end_grace)
         finally:
             self._is_watching = False
             if self._request.work_should_end:  # The wait may have ended otherwise, as by `asyncio.timeout`.
                 self.loop.call_soon(self._cancel_if_needed)
 
     def _cancel_if_needed(self) -> None:
-        if self.has_cancelled or self._is_watching or self._was_told:
+        if not self._is_watching and self._grace is None:
+            self._cancel()
+
+    def _end_grace(self) -> None:
+        if self.has_cancelled:
+            return
+        self._cancel()
+        if self.has_cancelled:
+            warn(
+                f"The leader of {self._request.title} is cancelled, since it still runs {_GRACE_SECONDS:g} s after "
+                "wait_lost_async() has returned. End its work and its tasks then, or leave out that wait."
+            )
+
+    def _cancel(self) -> None:
+        if self.has_cancelled:
             return
         if self._request.error is not None:
             self.has_cancelled = self._task.cancel(str(self._request.error))

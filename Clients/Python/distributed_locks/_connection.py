@@ -246,7 +246,7 @@ class Connection:
         request.apply(event)
         if kind == "ended":
             self._forget(request)
-        elif kind == "released" and request.error is not None and not request.has_outcome:
+        elif kind == "released" and request.error is not None and not request.stays_open_after_loss:
             self._close_request(request)  # A lost lease may never be released, and open requests are limited.
         elif request.deadline < self.monitor_wakes_at:
             self.wake_monitor()

@@ -74,10 +74,12 @@ class Lease:
         return is_lost or self._ends_loop(limit)
 
     async def wait_lost_async(self, timeout: Duration | None = None) -> bool:
-        """Like `wait_lost`. Inside `async with`, the loss also cancels the task. Under `run_async`, it then does not."""
+        """Like `wait_lost`. Inside `async with`, the loss also cancels the task. Under `run_async`, it does so only 3 s later."""
         limit = _limit(timeout)
         leader = self._leader_canceller
         with nullcontext() if leader is None or limit == 0 else leader.watching():
+            if leader is not None and limit > 0:
+                await asyncio.sleep(0)  # A loop that ignores the result would otherwise never yield to its cancellation.
             is_lost = await self._child.wait_lost_async(self._request, limit)
             return is_lost or self._ends_loop(limit)
 

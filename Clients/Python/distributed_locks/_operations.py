@@ -23,7 +23,7 @@ class JobRequest(Request):
 
     op = "once"
     option_names = ("each", "zone", "per", "start", "slot", "guarantee", "timeout", "ttl", "hold_at_most", "label")
-    has_outcome = True
+    stays_open_after_loss = True  # The release reports how the work has ended.
     is_for_all_machines = True
     outcome: Outcome | None = "not_started"
     """None while the body runs: dlock counts a release without an outcome as an interruption."""
@@ -73,6 +73,7 @@ class TermRequest(Request):
     op = "lead"
     option_names = ("ttl", "label")
     is_for_all_machines = True
+    stays_open_after_loss = True  # For `warning_after`.
     _overrun = 0.0
 
     def stop(self) -> None:

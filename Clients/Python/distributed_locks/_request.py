@@ -57,7 +57,7 @@ class Request:
     op = "acquire"
     option_names: tuple[str, ...] = ("timeout", "ttl", "hold_at_most", "shared", "permits", "one_of", "count", "pick", "label")
     has_names = True
-    has_outcome = False  # Whether the release reports how the work has ended.
+    stays_open_after_loss = False  # Whether it is needed until the work has ended, although its locks are gone.
     can_queue = True
     asked_to_end = False  # The work should end, although the lock is still held.
     answer: dict[str, Any] | None = None  # The `ended` of a request that has its result without a grant.

@@ -116,6 +116,7 @@ class LocksTest(unittest.TestCase):
         self.rival = self.open(DLOCK)
         self.forget_warnings()
         self.patch("_operations._OVERRUN_SECONDS", 10 * WAIT)  # A slow machine must not add a warning.
+        self.patch("_canceller._GRACE_SECONDS", 10 * WAIT)
 
     def forget_warnings(self):
         """Lets the warnings come again that a process gets only once."""

@@ -4,6 +4,7 @@
 """
 
 import asyncio
+import subprocess
 import threading
 import unittest
 from contextlib import suppress
@@ -14,7 +15,7 @@ from distributed_locks._pauses import TermPauses
 from distributed_locks._threads import _Line
 from distributed_locks.testing import simulate_loss
 
-from .support import WAIT, LocksTest, log_handler, recorded_warnings, wait_until
+from .support import DLOCK, WAIT, LocksTest, log_handler, recorded_warnings, wait_until
 from .test_asyncio import for_ever, in_loop
 from .test_lead import pause_garbage_collection
 
@@ -60,10 +61,13 @@ class RunTests(LocksTest):
             self.assert_becomes_free("a")
 
     def test_a_leader_that_ignores_a_loss_or_a_stop_gets_a_warning(self):
-        self.patch("_operations._OVERRUN_SECONDS", 0.001)
+        def revoke():
+            subprocess.run([DLOCK, "release", "--force", "--store", self.store, "a"], check=True, capture_output=True)
+
+        self.patch("_operations._OVERRUN_SECONDS", 0.1)
         self.patch("_monitor.TICK_SECONDS", 0.01)
         campaign = self.locks.lead("a")
-        endings = [(lambda: simulate_loss(self.locks, "a"), "has lost the leadership"), (campaign.stop, "was stopped")]
+        endings = [(revoke, "has lost the leadership"), (campaign.stop, "was stopped")]
 
         def lead(term):
             end, cause = endings.pop(0)
@@ -134,6 +138,26 @@ class AsyncRunTests(LocksTest):
         with recorded_warnings():
             await campaign.run_async(lead)
         self.assertEqual(results, [True, False])
+
+    @in_loop
+    async def test_a_function_that_goes_on_after_its_wait_is_cancelled_later(self):
+        async def wait_for_tasks(term):
+            asyncio.get_running_loop().call_soon(campaign.stop)
+            await term.wait_lost_async()
+            await for_ever()
+
+        async def ignore_result(term):
+            asyncio.get_running_loop().call_soon(campaign.stop)
+            while True:
+                await term.wait_lost_async(WAIT)
+
+        self.patch("_canceller._GRACE_SECONDS", 0.01)
+        for function in (wait_for_tasks, ignore_result):
+            campaign = self.locks.lead("a")
+            with recorded_warnings() as caught:
+                await campaign.run_async(function)
+            [warning] = caught
+            self.assertIn("is cancelled, since it still runs", warning)
 
     @in_loop
     async def test_an_earlier_wait_and_a_wait_in_another_task_do_not_prevent_the_cancellation(self):
