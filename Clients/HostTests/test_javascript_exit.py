@@ -21,18 +21,19 @@ class ExitTest(ContainerTest):
         output, _ = self.run_in_container(self.node(), "process.exit", "unnoticed")
         self.assertEqual(output, CLEANED_UP)
 
-    def test_nothing_is_released_under_a_file_operation_a_child_or_a_later_handler(self):
-        for variant in "file", "child", "emit":
-            _, is_released = self.run_in_container(self.node(), "process.exit", variant, release_seconds=3)
-            self.assertFalse(is_released, variant)
+    def expect_node_not_to_release(self, *variant, parent=()):
+        output, _ = self.run_in_container([*parent, *self.node()], "checked exit", *variant)
+        self.assertEqual(output, CLEANED_UP + "still held\n", variant)
+
+    def test_node_releases_nothing_under_work_that_may_go_on(self):
+        for variant in "thread", "file", "child", "emit":
+            self.expect_node_not_to_release(variant)
 
     def test_a_service_of_systemd_leaves_the_release_to_dlock(self):
         (self.folder / "systemd").symlink_to(self.program("sh"))
-        systemd = ["./systemd", "-c", '"$@"; exit', "sh"]
-        _, is_released = self.run_in_container([*systemd, *self.node()], "process.exit", release_seconds=3)
-        self.assertFalse(is_released)
+        self.expect_node_not_to_release(parent=["./systemd", "-c", '"$@"; exit', "sh"])
 
-    def test_nothing_is_released_under_a_thread_that_still_runs(self):
-        for runtime in self.node(), self.deno():
-            _, is_released = self.run_in_container(runtime, "process.exit", "thread", release_seconds=3)
-            self.assertFalse(is_released, runtime[0])
+    def test_deno_releases_nothing_under_a_thread_that_still_runs(self):
+        # Deno has no hook after its listeners. If it releases nothing, dlock's input closes only as the container ends.
+        _, is_released = self.run_in_container(self.deno(), "process.exit", "thread", release_seconds=3)
+        self.assertFalse(is_released)

@@ -29,5 +29,15 @@ if (variant === "file") files.writeFile("copy", "text");
 if (variant === "child") spawn("sleep", ["600"], { stdio: "ignore" });
 if (variant === "emit") process.emit = process.emit.bind(process); // As signal-exit does.
 
+if (ending === "checked exit") {
+    // Node calls this after all listeners, so the check fails if one of them has released.
+    const { reallyExit } = process;
+    process.reallyExit = (code) => {
+        lease.check();
+        writeSync(1, "still held\n");
+        reallyExit(code);
+    };
+    process.exit(0);
+}
 if (ending === "process.exit") process.exit(0);
 if (ending === "Deno.exit") Deno.exit(0);
