@@ -193,6 +193,23 @@ class AsyncRunTests(LocksTest):
             self.assert_becomes_free("a")
 
     @in_loop
+    async def test_a_cleanup_that_fails_during_a_cancellation_is_logged(self):
+        async def lead(term):
+            task.cancel()
+            try:
+                await for_ever()
+            finally:
+                raise KeyError
+
+        records = []
+        with log_handler(records.append):
+            task = asyncio.create_task(self.locks.lead("a").run_async(lead))
+            await asyncio.wait([task])
+        self.assertTrue(task.cancelled())
+        self.assertEqual([record.exc_info[0] for record in records], [KeyError])
+        self.assert_becomes_free("a")
+
+    @in_loop
     async def test_mistakes_that_would_block_or_end_the_campaign_in_silence_are_reported(self):
         async def leak_cancellation(term):
             raise asyncio.CancelledError
