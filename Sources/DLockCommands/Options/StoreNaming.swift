@@ -127,7 +127,7 @@ extension StoreNaming {
         throw .invalid(
             """
             the default folder of user \(user) is not known: a static dlock reads only /etc/passwd, and this system has \
-            another source of users; name a store with --store, in DLOCK_STORE or in \(file.path)
+            another source of users; name one store for all of this user's processes, in DLOCK_STORE or in \(file.path)
             """
         )
     }
