@@ -91,7 +91,7 @@ static int64_t follow_up(struct work work) {
     return may_stop_again || may_be_orphaned ? dlock_clock() + follow_up_interval : INT64_MAX;
 }
 
-/// Reports the loss of a hold in place of its keeper. Nothing else would tell an interactive shell.
+/// Reports the loss of a hold in place of its keeper. Nothing else would say why the script ends.
 static void report_loss(struct work work) {
     if (work.sharers == NULL || atomic_load(&work.record->is_lost)) {
         return;

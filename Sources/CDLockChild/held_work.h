@@ -13,7 +13,8 @@
 // parent, a shell or `su`, would take that for Ctrl-Z. All functions are async-signal-safe.
 
 /// Records the loss, and sends TERM to the work, unless the loss was recorded before. Spares loggers (loggers.h), and
-/// leaves the command of a nested `dlock` to that `dlock`.
+/// leaves the command of a nested `dlock` to that `dlock`. A shell that disregards TERM gets another signal
+/// (shell_signal.h).
 void dlock_held_work_terminate(const struct sharers *sharers, struct work_record *record);
 
 /// Sends TERM to the processes that have started after the first TERM, and have lost their parent.

@@ -99,6 +99,15 @@ static enum dlock_hold_obstacle examine(int proc, struct sharers *sharers, int *
     return obstacle;
 }
 
+static bool seems_at_prompt(const struct sharers *sharers) {
+    for (int i = 0; i < sharers->caller_count; i++) {
+        if (dlock_shell_seems_prompt(&sharers->callers[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
 enum dlock_hold_obstacle dlock_keeper_prepare(int descriptor, uint64_t random, struct dlock_keeper *keeper, int *error) {
     struct keeper_state *state = calloc(1, sizeof *state);
     if (state == NULL) {
@@ -116,6 +125,7 @@ enum dlock_hold_obstacle dlock_keeper_prepare(int descriptor, uint64_t random, s
     }
     keeper->script = sharers->script.pid;
     keeper->has_caller = sharers->caller_count > 0;
+    keeper->seems_at_prompt = seems_at_prompt(sharers);
     keeper->offset = (uint64_t)sharers->handle.base + BYTE_WANTED;
     keeper->state = (uintptr_t)state;
     return dlock_hold_obstacle_none;

@@ -11,13 +11,10 @@
 // holds the lock in the background, and its guard both use this definition.
 //
 // The work is the "sharers", which have the script's open file description, and their descendants. A process whose
-// descriptors /proc hides counts as a sharer if it was one when the hold began, or is a job of an interactive shell
-// that is one. These "bystanders" are never work:
+// descriptors /proc hides counts as a sharer if it was one when the hold began. Keepers, of this hold or of another
+// one, are never work.
 //
-// * keepers, of this hold or of another one;
-// * an interactive shell that is older than the hold;
-// * if such a shell has the descriptor: its jobs from before the hold, except the one that took the hold, and its jobs
-//   from after the loss.
+// An interactive shell is no exception, since nothing tells a person from a script that is fed to a terminal.
 //
 // All functions are async-signal-safe.
 
@@ -32,13 +29,8 @@ struct sharers {
     int descriptor;
     /// The front: the `dlock hold` process that the script has started and waits for.
     struct process_view front;
-    /// The front's outermost ancestor with the descriptor, or the nearest interactive one. The front's parent, if no
-    /// ancestor has the descriptor.
+    /// The front's outermost ancestor with the descriptor. The front's parent, if no ancestor has the descriptor.
     struct process_view script;
-    /// The child of the script that is the front, or an ancestor of it.
-    struct process_view job;
-    /// Whether the script is an interactive shell.
-    bool is_at_prompt;
     /// The ancestors of the front that have the descriptor, from its parent to the script.
     struct process_view callers[most_ancestors];
     /// 0 if only `dlock hold` itself has the descriptor.
@@ -49,14 +41,11 @@ struct sharers {
 /// the script's descriptor. Returns whether the keeper could end the script on a loss.
 bool dlock_sharers_find_script(int proc, struct sharers *sharers);
 
-/// The result of one scan of /proc.
-struct sharers_found {
-    bool has_new_work;
-    /// Whether a process that is not work has the descriptor.
-    bool has_bystander;
-};
+/// Whether a process is one of the `callers`.
+bool dlock_sharers_has_caller(const struct sharers *sharers, const struct process_view *view);
 
-/// Scans /proc once, and adds the running work to the record, parents before their children.
-struct sharers_found dlock_sharers_find(const struct sharers *sharers, struct work_record *record);
+/// Scans /proc once, and adds the running work to the record, parents before their children. Returns whether it has
+/// added a process; another scan may then find more.
+bool dlock_sharers_find(const struct sharers *sharers, struct work_record *record);
 
 #endif

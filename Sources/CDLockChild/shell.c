@@ -5,14 +5,15 @@
 #include "shell.h"
 
 #include <fcntl.h>
+#include <signal.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "numbers.h"
+#include "signal_state.h"
 
 // Parses /proc/PID/cmdline by the option rules of the common shells, to find the first operand: the script file, or the
-// line after `-c`. The keeper of `dlock hold` and `dlock serve` use the script's name in the holder's label. The keeper
-// and its guard also use an operand to rule out that a process is an interactive shell.
+// line after `-c`. The keeper of `dlock hold` and `dlock serve` use the script's name in the holder's label.
 //
 // The guard runs after `fork` without `exec`, so nothing here allocates memory, and only the first 4 KiB are read.
 
@@ -35,6 +36,8 @@ struct command_line {
     bool has_inline_script;
     /// `-s`: the operand is only an argument.
     bool reads_input;
+    /// `-i`.
+    bool is_interactive;
 };
 
 static const char *without_folders(const char *path) {
@@ -70,6 +73,7 @@ static bool take_option(const char *word, struct command_line *line) {
     if (word[0] == '-') {
         line->has_inline_script |= strchr(name, 'c') != NULL;
         line->reads_input |= strchr(name, 's') != NULL;
+        line->is_interactive |= strchr(name, 'i') != NULL;
     }
     return strpbrk(name, "oO") != NULL;
 }
@@ -107,11 +111,31 @@ static void read_command_line(pid_t pid, struct command_line *line) {
     line->operand = find_operand(line, word);
 }
 
-bool dlock_shell_has_operand(pid_t pid) {
+bool dlock_shell_has_known_name(pid_t pid) {
     struct command_line line;
     read_command_line(pid, &line);
-    bool is_only_argument = is_among(line.program, shells) && line.reads_input && !line.has_inline_script;
-    return line.operand != NULL && !is_only_argument;
+    return is_among(line.program, shells);
+}
+
+bool dlock_shell_has_interactive_option(pid_t pid) {
+    struct command_line line;
+    read_command_line(pid, &line);
+    return is_among(line.program, shells) && line.is_interactive;
+}
+
+/// Such a shell leads a process group, and ignores TTOU so that it can take the terminal back from a job. `timeout`
+/// does both too, but Ctrl-Z stops it.
+bool dlock_shell_has_job_control(const struct process_view *shell) {
+    if (shell->terminal == 0 || shell->group != shell->pid) {
+        return false;
+    }
+    return dlock_signal_state_ignores(shell->pid, SIGTTOU) && dlock_signal_state_survives(shell->pid, SIGTSTP);
+}
+
+bool dlock_shell_seems_prompt(const struct process_view *shell) {
+    struct command_line line;
+    read_command_line(shell->pid, &line);
+    return dlock_shell_has_job_control(shell) && (line.operand == NULL || line.reads_input);
 }
 
 static bool has_script_file(const struct command_line *line) {

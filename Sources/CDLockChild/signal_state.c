@@ -12,8 +12,9 @@
 #include "numbers.h"
 
 // Reads the signal masks of another process from /proc/PID/status. `dlock` uses them to learn whether its command
-// handles or has received a signal. The scans of `dlock`, the keeper and the guard use them to recognize `nohup` and
-// interactive shells. A mask that cannot be read gives "unknown", which the `bool` functions report as `false`.
+// handles or has received a signal. The scans of `dlock`, the keeper and the guard use them to recognize `nohup`,
+// and to choose the signal for a shell. A mask that cannot be read gives "unknown", which the `bool` functions report
+// as `false`.
 
 /// How the lines of /proc/PID/status begin. A hexadecimal mask follows, whose lowest bit is signal 1.
 static const char *const line_prefixes[] = {
@@ -71,6 +72,10 @@ enum dlock_answer dlock_signal_state_has(pid_t pid, enum signal_state state, int
     struct status status;
     read_status(pid, &status);
     return status_has(&status, state, signal_number);
+}
+
+bool dlock_signal_state_ignores(pid_t pid, int signal_number) {
+    return dlock_signal_state_has(pid, SIGNALS_IGNORED, signal_number) == dlock_answer_yes;
 }
 
 bool dlock_signal_state_survives(pid_t pid, int signal_number) {

@@ -19,6 +19,9 @@ enum signal_state {
 /// Whether a signal of a process is in this state; unknown if /proc does not show it. Async-signal-safe.
 enum dlock_answer dlock_signal_state_has(pid_t pid, enum signal_state state, int signal_number);
 
+/// Whether a process ignores a signal; `false` if that is unknown. Async-signal-safe.
+bool dlock_signal_state_ignores(pid_t pid, int signal_number);
+
 /// Whether a process ignores, catches or blocks a signal; `false` if that is unknown. Async-signal-safe.
 bool dlock_signal_state_survives(pid_t pid, int signal_number);
 

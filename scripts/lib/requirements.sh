@@ -252,6 +252,16 @@ require_promtool() {
     require_command promtool prometheus
 }
 
+# The tests start their own sshd on a loopback port. The package would also open port 22 on all interfaces, unless this file exists.
+require_ssh() {
+    require_command ssh openssh-client
+    if [ ! -e /usr/sbin/sshd ] && command -v apt-get >/dev/null 2>&1; then
+        echo "creating /etc/ssh/sshd_not_to_be_run, which keeps the system's SSH service off"
+        as_root touch /etc/ssh/sshd_not_to_be_run
+    fi
+    require_file /usr/sbin/sshd openssh-server
+}
+
 # What the tests need to build.
 require_build_tools() {
     require_command cc gcc              # tests compile the libraries that they preload
@@ -268,6 +278,8 @@ require_test_tools() {
     require_command make make           # another one
     require_command ps procps
     require_command busybox busybox     # a shell under another name
+    require_command zsh zsh             # another interactive shell
+    require_ssh                         # feeds a script to a terminal
     require_command tmux tmux           # dlock in a window of it
     require_command ip iproute2         # a machine of its own for some processes
     require_command systemd-analyze systemd  # checks the units among the examples

@@ -41,6 +41,8 @@ struct dlock_keeper {
     pid_t script;
     /// Whether an ancestor of the front has the descriptor. If none has, the hold ends as soon as it has begun.
     bool has_caller;
+    /// Whether one of those ancestors seems to be a shell at its prompt. Only a warning may depend on this guess.
+    bool seems_at_prompt;
     /// The offset of the locked byte that /proc shows for each copy of the descriptor during the hold.
     uint64_t offset;
     /// The address of the state, which is private to keeper.c. An integer, so that Swift can pass the value between threads.
@@ -98,7 +100,7 @@ void dlock_keeper_await_script(struct dlock_keeper keeper);
 /// Tells the guard that the script has exited, so that it drops its copy of standard error.
 void dlock_keeper_report_script_exit(struct dlock_keeper keeper);
 
-/// Sends `SIGTERM` to the work, which sharers.h defines.
+/// Sends `SIGTERM` to the work, which sharers.h defines. A shell that disregards it gets another signal (shell_signal.h).
 void dlock_keeper_terminate_work(struct dlock_keeper keeper);
 
 /// Sends `SIGKILL` to the work.

@@ -1,7 +1,8 @@
 import DistributedLocks
 
 extension HoldArguments {
-    /// Warns of likely mistakes: those that `dlock run` warns of, and those that let a script run without its lock.
+    /// Warns of likely mistakes: those that `dlock run` warns of, those that let a script run without its lock, and a
+    /// hold whose loss would close the user's terminal.
     func warn(of handle: HoldHandle, _ script: HoldHandle.Script) throws {
         swallowed?.warn()
         guard !request.quiet else { return }
@@ -14,6 +15,15 @@ extension HoldArguments {
                 """
                 warning: only this command has descriptor \(descriptor), so the lock is released at once; open it in the \
                 script first: exec \(descriptor)>>FILE
+                """
+            )
+        }
+        if script.seemsAtPrompt {
+            Console.error(
+                """
+                warning: an interactive shell has descriptor \(descriptor), so a loss of the lock will end that shell \
+                and its jobs; to keep them, open the descriptor only for a subshell: \
+                ( dlock hold --fd \(descriptor) NAME || exit; ...; exit ) \(descriptor)>>FILE
                 """
             )
         }

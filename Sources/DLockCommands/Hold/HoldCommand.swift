@@ -22,8 +22,9 @@ struct HoldCommand: ParsableCommand {
             A daemon that inherits the descriptor keeps the lock. End a subshell with 'exit': otherwise its last command \
             replaces the shell, and one that closes its descriptors, such as ssh, ends the hold.
 
-            If the lock is lost, the processes that share the descriptor, and their descendants, get TERM and then KILL. An \
-            interactive shell only gets a message. This command needs Linux.
+            If the lock is lost, the processes that share the descriptor, and their descendants, get TERM and then KILL. A \
+            shell that ignores TERM gets HUP instead. That ends an interactive shell too, so at a prompt open the descriptor \
+            only for a subshell. This command needs Linux.
             """
     )
 

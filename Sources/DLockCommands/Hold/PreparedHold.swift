@@ -38,6 +38,7 @@ struct PreparedHold: Sendable {
             processID: keeper.script,
             name: ByteString(cString: name).text,
             hasDescriptor: keeper.has_caller,
+            seemsAtPrompt: keeper.seems_at_prompt,
             mark: HoldMark(offset: keeper.offset)
         )
     }

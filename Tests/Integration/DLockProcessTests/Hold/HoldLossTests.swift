@@ -3,8 +3,8 @@ import Testing
 @testable import ServerSupport
 
 /// Which processes are ended when the lock of `dlock hold` is lost. Work must not continue without its lock, so the
-/// sharers (the processes that have the hold's descriptor) and their descendants end. Unrelated processes and
-/// interactive shells are spared.
+/// sharers (the processes that have the hold's descriptor) and their descendants end. Unrelated processes are
+/// spared.
 ///
 /// `dlock hold --fd 9 x` takes the lock x for a shell script. A background process, the keeper, holds it while any
 /// process has that descriptor open; a second one, the guard, ends the work if the keeper is killed.
@@ -119,87 +119,6 @@ struct HoldLossTests {
             exits 80 wait $script
             """#
         try await HoldScene.play(scene)
-    }
-
-    @Test(arguments: HoldScene.shells)
-    func `An interactive shell only gets a message, and keeps its earlier jobs`(shell: String) async throws {
-        let scene = #"""
-            open_prompt
-            enter 'exec 9>>handle'
-            echo 'until [ -e working ]; do sleep 0.1; done
-                (sleep 900 & echo $! >orphan)
-                sleep 900 & echo $! >child
-                wait' >background
-            enter 'true | sh background & echo $! >earlier'
-            for loss in 'dlock release --force x' 'kill -KILL $(keeper)'; do
-                rm -f working code
-                enter 'dlock hold --fd 9 x; sh step; dlock release --fd 9; echo $? >code'
-                await test -e working -a -s child
-                eval "$loss"
-                await test -s code
-                test $(<code) = 80
-                await all_ended
-                flock -n referee true
-                for process in $(cat earlier child orphan); do lives $process; done
-            done
-            await grep -q 'its keeper was killed' screen
-            """#
-        try await HoldScene.play(scene, in: shell)
-    }
-
-    /// During each fork, an interactive bash blocks TERM instead of ignoring it. Python's prompt stays in that state.
-    @Test func `An interactive shell is spared while it forks`() async throws {
-        let scene = #"""
-            open_prompt
-            printf '%s\n' 'import os, pathlib, signal' \
-                'signal.signal(signal.SIGQUIT, signal.SIG_IGN)' \
-                'signal.signal(signal.SIGTTOU, signal.SIG_IGN)' \
-                'signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGTERM])' \
-                'signal.signal(signal.SIGTERM, signal.SIG_DFL)' \
-                'pathlib.Path("shell").write_text(str(os.getpid()))' >forking
-            enter "$HOLD; exec env PYTHONSTARTUP=forking python3"
-            await test -s shell
-            dlock release --force x
-            await all_ended
-            lives $(<shell)
-            """#
-        try await HoldScene.play(scene)
-    }
-
-    /// In /proc/PID/status the groups come before the signal masks, by which a prompt is recognized.
-    @Test func `The interactive shell of a user in a thousand groups is spared`() async throws {
-        let scene = #"""
-            open_prompt
-            echo 'echo $$ >shell' >started
-            groups='$(seq -s, 100000001 100001000)'
-            enter "$HOLD; exec setpriv --groups $groups bash --rcfile started"
-            await test -s shell
-            enter ': >prompted'
-            await test -e prompted
-            dlock release --force x
-            await all_ended
-            lives $(<shell)
-            """#
-        try await HoldScene.play(scene)
-    }
-
-    @Test(arguments: HoldScene.shells)
-    func `A subshell or a script at a prompt is ended`(shell: String) async throws {
-        let scene = #"""
-            open_prompt
-            echo 'dlock hold --fd 9 x; sh step; : >continued' >job
-            for line in '(. ./job) 9>>handle' "exec 9>>handle; $SH job" "$SH <job"; do
-                rm -f working code
-                enter "$line"'; echo $? >code'
-                await test -e working
-                dlock release --force x
-                await test -s code
-                grep -qE '143|137' code
-                await all_ended
-            done
-            test ! -e continued
-            """#
-        try await HoldScene.play(scene, in: shell)
     }
 
     @Test(arguments: HoldScene.shells)

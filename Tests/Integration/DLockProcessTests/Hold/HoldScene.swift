@@ -8,6 +8,7 @@ import Testing
 /// A scene is a script for bash, in which each command has to succeed. It also checks that no keeper or guard remains.
 enum HoldScene {
     static let shells = ["dash", "bash"]
+    static let interactiveShells = shells + ["zsh", "busybox sh"]
     static let requirement: Comment = "needs root, and a kernel that lets it make process namespaces"
 
     /// The scripts under test run in `shell`.
@@ -57,11 +58,14 @@ enum HoldScene {
         }
         finish_step() { is_held; : >go; wait $rival; }
 
-        # Starts an interactive shell on a terminal, and types into it.
+        # Starts an interactive shell on a new terminal, and types into it. `wait $terminal` gives the shell's exit code.
         open_prompt() {
+            rm -f keys screen
             mkfifo keys
             : >screen
-            HOME=$PWD SHELL=/bin/sh env --default-signal script -qfc "exec $SH" /dev/null <keys >screen &
+            # Without this file, zsh would ask how to configure it.
+            : >.zshrc
+            HOME=$PWD SHELL=/bin/sh env --default-signal script -qefc "exec $SH" /dev/null <keys >screen & terminal=$!
             exec 5>keys
         }
         enter() { echo "$1" >&5; }

@@ -2,8 +2,8 @@ import Testing
 
 @testable import ServerSupport
 
-/// When the lock of `dlock hold` is lost, its script must be ended, however it was started. An interactive shell must
-/// be spared, whatever its name. The tests try to make one look like the other.
+/// When the lock of `dlock hold` is lost, its script must be ended, however it was started. `HoldTerminalTests`
+/// has the scripts that an interactive shell reads.
 ///
 /// `dlock hold --fd 9 x` takes the lock x for a shell script. A background process, the keeper, holds it while any
 /// process has that descriptor open; a second one, the guard, ends the work if the keeper is killed.
@@ -13,7 +13,7 @@ import Testing
 /// until the file `go` exists. `start` runs a script in the shell `$SH`, with the pid `$script`, and `begin` also waits
 /// for its step. `await` repeats a command until it succeeds, `exits` expects an exit code, and `all_ended` means that
 /// no dlock process is left. `open_prompt` starts an interactive shell, and `enter` types into it. Exit code 80 reports
-/// a lost lock; 143 and 137 mean TERM and KILL.
+/// a lost lock; 129, 143 and 137 mean HUP, TERM and KILL.
 @Suite(.timeLimit(.minutes(10)), .enabled(if: Namespaces.areAllowed, HoldScene.requirement))
 struct HoldScriptTests {
     /// A preamble for scenes with hidden descriptors. As in a container, root lacks `CAP_SYS_PTRACE`: it can signal
@@ -47,10 +47,9 @@ struct HoldScriptTests {
         async throws
     {
         let scene = #"""
-            open_prompt
-            enter 'exec 9>>handle'
             for line in "$HIDDEN" "exec $HIDDEN"; do
-                enter "dlock hold --fd 9 x; $line"
+                open_prompt
+                enter "$HOLD; $line"
                 await is_hidden
                 dlock release --force x
                 await exits 1 lives $(<hidden)
@@ -90,7 +89,7 @@ struct HoldScriptTests {
     {
         let scene = #"""
             SH=dash open_prompt
-            steps="$HOLD; sh step; sleep 900; : >continued"
+            steps="$HOLD; sh step; : >continued"
             echo "$steps" >plain
             echo "set -m; $steps" >monitoring
             echo "trap '' TSTP; $steps" >unstoppable
@@ -103,7 +102,7 @@ struct HoldScriptTests {
                 await test -e working
                 dlock release --force x
                 await test -s code
-                grep -qE '143|137' code
+                grep -qE '129|143|137' code
                 await all_ended
             done
             test ! -e continued
@@ -111,25 +110,37 @@ struct HoldScriptTests {
         try await HoldScene.play(scene, in: shell)
     }
 
-    @Test(arguments: ["busybox sh", "bash -norc -s argument", "./shell-5.2 --rcfile /dev/null"])
-    func `An interactive shell is spared under any name, with a trap, and in a loop with its own input`(shell: String)
-        async throws
-    {
+    @Test(arguments: HoldScene.shells)
+    func `A script that ignores TERM starts no further step, even under nohup`(shell: String) async throws {
         let scene = #"""
-            ln -s "$(command -v bash)" shell-5.2
-            echo line >lines
-            open_prompt
-            enter 'trap : TSTP; exec 9>>handle'
-            enter 'while read line; do dlock hold --fd 9 x; sh step; done <lines'
-            await test -e working
-            dlock release --force x
-            await all_ended
-            flock -n referee true
-            enter 'dlock release --fd 9; echo $? >code'
-            await test -s code
-            test $(<code) = 80
+            echo 'trap "" TERM; env --default-signal sh step; : >continued' >deaf
+            for line in '. ./deaf' "$SH deaf" "nohup $SH deaf" "trap '' HUP; . ./deaf"; do
+                begin "$HOLD; $line; : >continued"
+                dlock release --force x
+                exits '129|143|137' wait $script
+                await all_ended
+                test ! -e continued
+            done
             """#
         try await HoldScene.play(scene, in: shell)
+    }
+
+    @Test func `A program that ignores TERM keeps its grace period`() async throws {
+        let scene = #"""
+            begin 'exec 9>>handle
+                mkfifo orders
+                exec 8<>orders
+                env --ignore-signal=TERM head -n 1 orders >answer &
+                until pgrep -x head; do sleep 0.1; done
+                dlock hold --fd 9 --hold-at-most 10s --kill-after 5s x || exit
+                sh step'
+            exits 143 wait $script
+            flock referee true
+            echo finished 1<>orders
+            await all_ended
+            grep -q finished answer
+            """#
+        try await HoldScene.play(scene)
     }
 
     /// Without TERM the consumer would see only the end of its input, and commit incomplete data.
