@@ -100,6 +100,8 @@ extension CommandRunner {
             // A job that runs once for a name (`--slot`) has no period, and must not inherit that of an enclosing job.
             environment["DLOCK_PERIOD_START"] = period.map { ByteString(schedule.localText(of: $0.start)) }
             environment["DLOCK_PERIOD_END"] = period.map { ByteString(schedule.localText(of: $0.end)) }
+            environment["DLOCK_PERIOD_START_SECONDS"] = period.map { ByteString("\($0.start.wholeSeconds)") }
+            environment["DLOCK_PERIOD_END_SECONDS"] = period.map { ByteString("\($0.end.wholeSeconds)") }
         }
         // The command must not see the password of this store.
         let store = requester.choice.store

@@ -26,6 +26,9 @@ extension UnixTime {
         self.init(microseconds: (((days * 24 + parts[3]) * 60 + parts[4]) * 60 + parts[5]) * 1_000_000)
     }
 
+    /// Seconds since the epoch, rounded down.
+    package var wholeSeconds: Int64 { microseconds.floored(by: 1_000_000) }
+
     /// How long ago `earlier` was at this time; `nil` if it is later, since wall clocks of two machines differ.
     package func age(of earlier: UnixTime) -> Duration? {
         guard earlier <= self else { return nil }

@@ -41,6 +41,21 @@ import Testing
         #expect(try await tool.run(job + ["b", "--"] + slot).output == " \n")
     }
 
+    @Test func `The command is also told its period in seconds since 1970`() async throws {
+        let seconds = #"echo "$DLOCK_PERIOD_START_SECONDS $DLOCK_PERIOD_END_SECONDS""#
+        let converted = #"echo $(date -d "$DLOCK_PERIOD_START" +%s) $(date -d "$DLOCK_PERIOD_END" +%s)"#
+        let schedules = ["a": ["--once-each", "month", "--zone", "Asia/Tokyo"], "b": ["--once-per", "86400750ms"]]
+        for (name, schedule) in schedules {
+            let finished = try await tool.run(
+                ["run"] + schedule + [name, "--", "sh", "-c", "\(seconds); \(converted)"]
+            )
+            let lines = finished.output.split(separator: "\n")
+            #expect(lines.count == 2 && lines.first == lines.last, "\(finished)")
+        }
+        let slot = [CommandLineTool.path, "run", "--slot", "v1", "d", "--", "sh", "-c", seconds]
+        #expect(try await tool.run(["run", "--once-each", "month", "c", "--"] + slot).output == " \n")
+    }
+
     /// The first period to begin from `time` on, among lengths that have the whole margin of 30 s. Periods are counted
     /// from 1970, so one of so many lengths begins within seconds. `OnceSchedule` rounds a few lengths, whose periods
     /// then begin off the whole second.
