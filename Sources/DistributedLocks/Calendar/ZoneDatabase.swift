@@ -13,11 +13,11 @@ struct ZoneDatabase: Sendable {
     /// The files of real zones have a few kilobytes.
     private static let longestFile = 65_536
 
-    /// Reads a zone, such as `Europe/Berlin`. `UTC` needs no database.
+    /// Reads a zone, such as `Europe/Berlin`. `UTC` and `Etc/UTC` need no database.
     ///
     /// - Throws: ``LockError/invalid(_:)``.
     func rules(of zone: String) throws(LockError) -> ZoneRules {
-        if zone == "UTC" { return .utc }
+        if zone == "UTC" || zone == "Etc/UTC" { return .utc }
         let quoted = "\"\(excerpt(zone))\""
         let advice = "name a zone of the IANA database, such as Europe/Berlin, or UTC"
         guard Self.isName(zone) else { throw .invalid("\(quoted) is not a time zone; \(advice)") }

@@ -78,6 +78,7 @@ import Testing
     @Test func `Without a database UTC works, and another zone says what to install`() throws {
         let database = ZoneDatabase(directory: "/no/such/folder")
         #expect(try database.rules(of: "UTC") == .utc)
+        #expect(try database.rules(of: "Etc/UTC") == .utc)
         let error = #expect(throws: LockError.self) { try database.rules(of: "Europe/Berlin") }
         #expect(error?.description.hasSuffix("install tzdata") == true)
     }
