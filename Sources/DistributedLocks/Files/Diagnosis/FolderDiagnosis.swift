@@ -7,6 +7,10 @@ package struct FolderDiagnosis {
         "folder",
         why: "A user who can change or move the folder can let two holders have one lock."
     )
+    private static let folderParent = Finding.Check(
+        "folder",
+        why: "The first use creates the folder, but not its parent."
+    )
     private static let fileSystem = Finding.Check(
         "file-system",
         why: "Kernel locks and named pipes reach only the processes of one machine."
@@ -34,6 +38,10 @@ package struct FolderDiagnosis {
         if let group = configuration.group { return await run(for: group) }
         let (path, exists) = (configuration.directory, DirectoryPath.exists(configuration.directory))
         let place = exists ? path : parent
+        guard DirectoryPath.exists(place) else {
+            let remedy = "Name a store in an existing folder or on a server, or create \(place)."
+            return [Self.folderParent.unfit("\(path) cannot be created, since there is no \(place)", remedy: remedy)]
+        }
         let directory: Descriptor
         do throws(LockError) {
             directory = try open(place, isOwn: exists)

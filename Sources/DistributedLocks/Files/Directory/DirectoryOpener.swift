@@ -80,6 +80,11 @@ struct DirectoryOpener {
             let isLink = kind(of: name, in: parent) == S_IFLNK
             guard isLink else { return denied("\(excerpt(shown)) is not a directory; choose a real directory") }
             return denied("\(excerpt(shown)) is a symbolic link; choose a real directory, such as one inside it")
+        case ENOENT where shown == DirectoryPath.fallback():
+            return .storeFailed(
+                store: label,
+                reason: "there is no /tmp for the default directory; name a store, or create /tmp"
+            )
         case ENOENT:
             return .storeFailed(
                 store: label,

@@ -62,6 +62,22 @@ struct DefaultFolderTests {
         #expect(doctor.exitCode == 2 && doctor.output.contains(says), "\(doctor)")
     }
 
+    @Test func `Without a home and without /tmp, the error and the doctor say to name a store`() async throws {
+        let bareRoot = """
+            install -d -m 755 /tmp/root; cp /tmp/dlock /tmp/root
+            for folder in bin lib lib64 usr opt proc; do
+                if [ -e /$folder ]; then mkdir /tmp/root/$folder; mount --rbind /$folder /tmp/root/$folder; fi
+            done
+            dlock() { chroot --userspec 41001:41001 /tmp/root /dlock "$@"; }
+            """
+        let refused = try await run(bareRoot, Self.job)
+        #expect(refused.exitCode != 0 && refused.output == "", "\(refused)")
+        #expect(refused.errors.contains("there is no /tmp for the default directory; name a store"), "\(refused)")
+        let doctor = try await run(bareRoot, "dlock doctor --json")
+        #expect(doctor.exitCode == 2 && doctor.output.contains("Name a store"), "\(doctor)")
+        #expect(doctor.output.contains("but not its parent"), "\(doctor)")
+    }
+
     @Test(arguments: [emptyHomes, foreignHome])
     func `A service without a usable home is warned, also with --quiet`(_ change: String) async throws {
         let says = "this service has no usable home, so its locks are in /tmp/dlock-41001"
