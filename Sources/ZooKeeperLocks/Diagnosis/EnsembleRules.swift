@@ -24,14 +24,23 @@ struct EnsembleRules {
     private let configuration: ZooKeeperConfiguration
     private let granted: Duration
     private let reports: [ServerReport]
+    private let failedLogins: [FailedLogin]
     /// How many servers vote; `nil` if that is not known.
     private let voters: Int?
 
-    /// Takes the session timeout that the servers have granted, their reports, and the text of `/zookeeper/config`.
-    init(_ configuration: ZooKeeperConfiguration, granted: Duration, _ reports: [ServerReport], members: String?) {
+    /// Takes the session timeout that the servers have granted, their reports, the text of `/zookeeper/config`, and the
+    /// servers that this client cannot use.
+    init(
+        _ configuration: ZooKeeperConfiguration,
+        granted: Duration,
+        _ reports: [ServerReport],
+        members: String?,
+        failedLogins: [FailedLogin] = []
+    ) {
         self.configuration = configuration
         self.granted = granted
         self.reports = reports
+        self.failedLogins = failedLogins
         voters = members.map { text in
             max(
                 1,
@@ -109,6 +118,7 @@ struct EnsembleRules {
                 remedy: "Start it. If it has left the ensemble, remove it from the URL."
             )
         }
+        problems += failedLogins.map(Self.warning(about:))
         guard let voters else {
             let remedy = "Give this client permission to read /zookeeper/config."
             return problems + [Self.quorum.unseen("the servers do not show how many they are", remedy: remedy)]
@@ -126,6 +136,17 @@ struct EnsembleRules {
             ? "one server: locks pause while it is down"
             : "\(voters) servers vote, of which \((voters - 1) / 2) may fail"
         return problems.isEmpty ? [Self.quorum.ok(found)] : problems
+    }
+
+    private static func warning(about login: FailedLogin) -> Finding {
+        guard case LockError.denied(_, let reason) = login.error else {
+            let remedy = "Check its log and its limit of connections. During an election, retry in a moment."
+            return quorum.warning("\(login.server) gives this client no session: \(login.error)", remedy: remedy)
+        }
+        return quorum.warning(
+            "\(login.server) refuses the login: \(reason)",
+            remedy: "Give all servers the same users and passwords. Until then, this client cannot fail over to it."
+        )
     }
 
     private func numbers(_ setting: String) -> [Int32] {

@@ -12,6 +12,8 @@ struct ServerReport: Sendable {
     var settings: [String: String] = [:]
     /// At how many addresses of the name a server serves and votes.
     var voterCount = 0
+    /// The addresses of the name at which a server serves.
+    var servingEndpoints: [Endpoint] = []
 
     private static let longestReply = 65_536
 
@@ -60,6 +62,7 @@ struct ServerReport: Sendable {
         var report =
             reports.first(where: \.isServing) ?? reports.first { $0.state != nil } ?? ServerReport(server: server)
         report.voterCount = reports.count { $0.isServing && $0.mode != "observer" }
+        report.servingEndpoints = zip(endpoints, reports).filter(\.1.isServing).map(\.0)
         return report
     }
 

@@ -44,7 +44,14 @@ struct ZooKeeperDiagnosis: Sendable {
             try await root.client.attached(.oneRound(until: root.requestDeadline))
             let timeout = root.client.view.times.timeout
             let reports = await ServerReport.collect(configuration, on: platform)
-            let rules = EnsembleRules(configuration, granted: timeout, reports, members: try await members())
+            let servers = reports.flatMap(\.servingEndpoints)
+            let rules = EnsembleRules(
+                configuration,
+                granted: timeout,
+                reports,
+                members: try await members(),
+                failedLogins: await FailedLogin.collect(at: servers, root.configuration, on: platform)
+            )
             findings = [rules.connection, try await roundTrip(within: timeout)] + rules.findings
             findings += Finding.security(
                 configuration,
