@@ -110,9 +110,17 @@ struct ChainVerification {
             if let limit = issuer.extensions.pathLength, casBelow > limit { throw .pathTooLong(issuer.name) }
             if !issuer.isSelfIssued { casBelow += 1 }
         }
-        if let weak = path.dropFirst().first(where: \.fields.hasWeakSignature) {
+        // Only the anchor's signature does not matter. If the anchor was not reported, the path begins below it.
+        let beginsWithAnchor = path.first.map(isAnchor) ?? false
+        let belowAnchor = path.dropFirst(beginsWithAnchor ? 1 : 0)
+        if let weak = belowAnchor.first(where: \.fields.hasWeakSignature) {
             throw refusal(of: weak, for: .weakSignature)
         }
+    }
+
+    /// Whether the top of a verified path is trusted itself. Of the system's CAs, BoringSSL reports only roots.
+    private func isAnchor(_ top: Certificate) -> Bool {
+        anchors == nil ? top.isRoot : trustedIssuers.contains(top)
     }
 
     /// The chain without its anchor, for the policy check. If it is unclear whether the first certificate is the

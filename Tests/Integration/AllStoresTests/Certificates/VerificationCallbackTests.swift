@@ -60,21 +60,56 @@ import Testing
         #expect(outcome == Outcome(refusal: .namesake("root")))
     }
 
+    /// Its authority key identifier has another serial number, so BoringSSL does not take it for a root.
+    private static let unreportedRoot = CertificateRecipe.root.with("authorityKeyIdentifier", "DER:300582037fffff")
+        .changed { $0.hasTrustSettings = true }
+    /// BoringSSL never reports a CA that has trust settings (OpenSSL's `TRUSTED CERTIFICATE`) and is no root.
+    private static let unreportedIntermediate = CertificateRecipe.intermediate.changed { $0.hasTrustSettings = true }
+
     @Test func `A server is accepted below an anchor of the CA file that BoringSSL never reports`() async throws {
-        // The authority key identifier has another serial number, so BoringSSL does not take it for a root.
-        let anchor = CertificateRecipe.root.with("authorityKeyIdentifier", "DER:300582037fffff")
-            .changed { $0.hasTrustSettings = true }
-        let refusal = try await blocking {
-            try CertificateWorkshop().refusal(of: [.server.issued(by: anchor)], trusting: [anchor])
-        }
-        #expect(refusal == nil)
+        let anchor = Self.unreportedRoot
+        #expect(try await Self.refusal(of: [.server.issued(by: anchor)], belowCAFile: anchor) == nil)
     }
 
-    /// BoringSSL never reports a CA that has trust settings (OpenSSL's `TRUSTED CERTIFICATE`) and is no root.
     @Test func `A server is accepted below a CA of the system that BoringSSL never reports`() async throws {
-        let anchor = CertificateRecipe.intermediate.changed { $0.hasTrustSettings = true }
+        let anchor = Self.unreportedIntermediate
+        #expect(try await Self.refusal(of: [.server.issued(by: anchor)], belowSystemCA: anchor) == nil)
+    }
+
+    @Test func `SHA-1 is refused below an anchor of the CA file that BoringSSL never reports`() async throws {
+        let anchor = Self.unreportedRoot
+        let server = CertificateRecipe.server.issued(by: anchor).changed { $0.hash = "sha1" }
+        #expect(try await Self.refusal(of: [server], belowCAFile: anchor)?.contains("SHA-1") == true)
+    }
+
+    @Test func `SHA-1 is refused below a CA of the system that BoringSSL never reports`() async throws {
+        let anchor = Self.unreportedIntermediate
+        let server = CertificateRecipe.server.issued(by: anchor).changed { $0.hash = "sha1" }
+        #expect(try await Self.refusal(of: [server], belowSystemCA: anchor)?.contains("SHA-1") == true)
+
+        let lower = CertificateRecipe.authority(.init("lower")).issued(by: anchor).changed { $0.hash = "sha1" }
+        let refusal = try await Self.refusal(of: [.server.issued(by: lower), lower], belowSystemCA: anchor)
+        #expect(refusal?.contains("SHA-1") == true)
+    }
+
+    @Test func `A root of the system may have signed itself with SHA-1`() async throws {
+        let root = CertificateRecipe.root.changed { $0.hash = "sha1" }
+        #expect(try await Self.refusal(of: [.server.issued(by: root)], belowSystemCA: root) == nil)
+    }
+
+    private static func refusal(
+        of sent: [CertificateRecipe],
+        belowCAFile anchor: CertificateRecipe
+    ) async throws -> String? {
+        try await blocking { try CertificateWorkshop().refusal(of: sent, trusting: [anchor]) }
+    }
+
+    private static func refusal(
+        of sent: [CertificateRecipe],
+        belowSystemCA anchor: CertificateRecipe
+    ) async throws -> String? {
         let other = CertificateRecipe.authority(.init("other"))
-        let refusal = try await blocking {
+        return try await blocking {
             let workshop = try CertificateWorkshop()
             let folder = HashedFolder(path: workshop.folder.file("system"))
             try FileManager.default.createDirectory(atPath: folder.path, withIntermediateDirectories: false)
@@ -82,9 +117,8 @@ import Testing
             _ = try workshop.file("system/other.pem", of: [other])
             try ChildProgram.run(["openssl", "rehash", folder.path])
             _ = try workshop.file("system/ca-certificates.crt", of: [other])
-            return try workshop.refusal(of: [.server.issued(by: anchor)], trusting: nil, systemFolder: folder)
+            return try workshop.refusal(of: sent, trusting: nil, systemFolder: folder)
         }
-        #expect(refusal == nil)
     }
 
     /// Builds the pipeline of `TLSClient.encrypt`, with a handler that behaves as a later NIOSSL might.
