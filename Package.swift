@@ -307,8 +307,9 @@ let integrationTests: [Target] = [
             "dlock",
         ],
         exclude: [
-            "Chaos/dlock.py", "Clients/Peers", "Preloading/clock.c", "Preloading/no-linux-extras.c",
-            "Preloading/no-pidfd.c", "Preloading/stop-at-launch.c", "Redis/Peers", "ZooKeeper/Peers",
+            "Chaos/dlock.py", "Clients/Peers", "Preloading/clock.c", "Preloading/darwin-calls.c",
+            "Preloading/no-linux-extras.c", "Preloading/no-pidfd.c", "Preloading/stop-at-launch.c", "Redis/Peers",
+            "ZooKeeper/Peers",
         ]
     ),
     tests("Support/KubernetesFake", ["KubernetesLocks", "NetworkTestSupport", .nioEmbedded]),

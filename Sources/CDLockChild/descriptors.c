@@ -16,6 +16,9 @@
 #ifdef __linux__
 #include <sys/syscall.h>
 #endif
+#ifdef __APPLE__
+#include <libproc.h>
+#endif
 
 #include "numbers.h"
 
@@ -39,6 +42,27 @@ static int highest_descriptor(void) {
     return (int)limit.rlim_cur;
 }
 
+#ifdef __APPLE__
+
+/// Calls `action` for each descriptor above the standard streams; `false` if the system has not listed them all.
+static bool for_each_listed(descriptor_action action, const void *context) {
+    // On the stack: a process forked from one with several threads must not allocate memory.
+    struct proc_fdinfo list[1024];
+    int size = proc_pidinfo(getpid(), PROC_PIDLISTFDS, 0, list, sizeof list);
+    // A full list may have been truncated.
+    if (size <= 0 || (size_t)size >= sizeof list) {
+        return false;
+    }
+    for (size_t i = 0; i < (size_t)size / sizeof list[0]; i++) {
+        if (list[i].proc_fd > STDERR_FILENO) {
+            action(list[i].proc_fd, context);
+        }
+    }
+    return true;
+}
+
+#else
+
 /// A ``descriptor_action`` and its context.
 struct descriptor_visit {
     descriptor_action action;
@@ -57,10 +81,17 @@ static bool visit(int folder, const char *number, void *context) {
     return true;
 }
 
+/// Calls `action` for each descriptor above the standard streams; `false` if the system has not listed them all.
+static bool for_each_listed(descriptor_action action, const void *context) {
+    struct descriptor_visit listed = {action, context};
+    return dlock_each_number("/proc/self/fd", visit, &listed);
+}
+
+#endif
+
 /// Calls `action` for each descriptor above the standard streams, also where the system does not list them.
 static void for_each(descriptor_action action, const void *context) {
-    struct descriptor_visit listed = {action, context};
-    if (dlock_each_number("/proc/self/fd", visit, &listed)) {
+    if (for_each_listed(action, context)) {
         return;
     }
     int end = highest_descriptor();

@@ -24,7 +24,7 @@
 
 enum { pause_milliseconds = 100, no_timeout = -1 };
 
-enum owner_event { NO_EVENT, INPUT_CHANGED, OWNER_DIED };
+enum owner_event { NO_EVENT, INPUT_CHANGED, INPUT_CLOSED, OWNER_DIED };
 
 struct dlock_owner dlock_owner_watch(pid_t pid) {
     // Leave the owner's session: this process must survive a KILL to the owner's group, to release the locks.
@@ -57,6 +57,9 @@ static enum owner_event await_event(struct dlock_owner owner, short input_events
     if (watched[1].revents != 0 || (needs_polling(owner) && is_gone(owner))) {
         return OWNER_DIED;
     }
+    if ((watched[0].revents & (POLLHUP | POLLERR)) != 0) {
+        return INPUT_CLOSED;
+    }
     return watched[0].revents != 0 ? INPUT_CHANGED : NO_EVENT;
 }
 
@@ -80,8 +83,9 @@ size_t dlock_owner_read(struct dlock_owner owner, void *buffer, size_t size) {
 }
 
 bool dlock_owner_pause(struct dlock_owner owner) {
-    // Ask for no input events: poll(2) reports a hang-up in any case.
-    return await_event(owner, 0, pause_milliseconds) == NO_EVENT;
+    // Linux reports a hang-up in any case, but macOS only if it is asked for.
+    enum owner_event event = await_event(owner, POLLHUP, pause_milliseconds);
+    return event != INPUT_CLOSED && event != OWNER_DIED;
 }
 
 /// A session of the file store, which lasts as long as its two descriptors are open.

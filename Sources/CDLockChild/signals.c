@@ -158,4 +158,7 @@ void dlock_signal_reraise(int signal_number) {
     signal(signal_number, SIG_DFL);
     change_mask(SIG_UNBLOCK, signal_number);
     raise(signal_number);
+    // On a thread of libdispatch on macOS, raise(3) sends the signal to the process and returns. The caller must not
+    // exit before the signal has taken effect.
+    sleep(1);
 }

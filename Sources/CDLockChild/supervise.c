@@ -4,6 +4,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <poll.h>
 #include <signal.h>
 #include <stdatomic.h>
 #include <stdlib.h>
@@ -17,22 +18,34 @@
 #include "pipes.h"
 #include "system.h"
 
+enum { poll_milliseconds = 50 };
+
+/// Whether waitid(2) has reported a change. `si_pid` does not tell: macOS can leave it 0 for a child that has continued.
+static bool has_change(const siginfo_t *info) {
+    return info->si_signo == SIGCHLD;
+}
+
 /// Waits for the next change and leaves an end unreaped; returns 0 or an `errno` value.
-static int next_change(pid_t pid, siginfo_t *info) {
+static int next_change(pid_t pid, bool polls, siginfo_t *info) {
+    int options = WEXITED | WSTOPPED | WCONTINUED | WNOWAIT | (polls ? WNOHANG : 0);
     for (;;) {
         memset(info, 0, sizeof *info);
-        if (waitid(P_PID, (id_t)pid, info, WEXITED | WSTOPPED | WCONTINUED | WNOWAIT) != 0) {
+        if (waitid(P_PID, (id_t)pid, info, options) != 0) {
             if (errno == EINTR) {
                 continue;
             }
             return errno;
+        }
+        if (!has_change(info)) {
+            poll(NULL, 0, poll_milliseconds);
+            continue;
         }
         if (info->si_code == CLD_EXITED || info->si_code == CLD_KILLED || info->si_code == CLD_DUMPED) {
             return 0;
         }
         // Consumes the change, or a newer one that has replaced it, but never the end.
         memset(info, 0, sizeof *info);
-        if (waitid(P_PID, (id_t)pid, info, WSTOPPED | WCONTINUED | WNOHANG) == 0 && info->si_pid != 0) {
+        if (waitid(P_PID, (id_t)pid, info, WSTOPPED | WCONTINUED | WNOHANG) == 0 && has_change(info)) {
             return 0;
         }
     }
@@ -51,9 +64,9 @@ static int cause_of_stop(pid_t pid) {
     return SIGSTOP;
 }
 
-int dlock_child_wait(pid_t pid, enum dlock_change *change, int *value) {
+int dlock_child_wait(pid_t pid, bool polls, enum dlock_change *change, int *value) {
     siginfo_t info;
-    int error = next_change(pid, &info);
+    int error = next_change(pid, polls, &info);
     if (error != 0) {
         return error;
     }

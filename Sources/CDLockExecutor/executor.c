@@ -5,6 +5,7 @@
 #include <limits.h>
 #include <pthread.h>
 #include <semaphore.h>
+#include <signal.h>
 #include <stdbool.h>
 #include <stdint.h>
 #include <stdlib.h>
@@ -162,8 +163,12 @@ void dlock_executor_limit_threads(long limit) {
 void dlock_executor_install(void) {}
 
 void dlock_executor_run(void) {
+    // On macOS, a signal that arrives while all threads block it stays with the first thread, even if another thread
+    // unblocks it later. So this thread has to take signals.
+    sigset_t none;
+    sigemptyset(&none);
     while (true) {
-        pause();
+        sigsuspend(&none);
     }
 }
 

@@ -46,8 +46,7 @@ bool dlock_signal_was_ignored(int signal);
 
 /// Blocks `signal` in the calling thread, and installs a handler that passes it on to `dlock_signal_receive`.
 ///
-/// A handler is needed besides a receiving thread: a program with an asynchronous main function parks its first thread
-/// with all signals unblocked.
+/// A handler is needed besides a receiving thread: outside Linux, the first thread is parked with all signals unblocked.
 void dlock_signal_watch(int signal);
 
 /// Lets the calling thread, in `dlock_signal_receive`, take `signal` from now on.
@@ -169,10 +168,11 @@ enum dlock_change {
 /// An ended child is left as a zombie, so its process and group numbers stay reserved until `dlock_child_reap`.
 ///
 /// @param pid the child.
+/// @param polls whether to check every 50 ms, for a change that does not wake a waiting parent.
 /// @param change set to the kind of change.
 /// @param value set to the exit code, or the number of the signal; 0 if the child continued.
 /// @return 0, or an `errno` value.
-int dlock_child_wait(pid_t pid, enum dlock_change *change, int *value);
+int dlock_child_wait(pid_t pid, bool polls, enum dlock_change *change, int *value);
 
 /// Sends `signal` to the process group of the child, or to the child alone if it has left that group. `SIGKILL` is for all that
 /// belongs to the command (work.h).

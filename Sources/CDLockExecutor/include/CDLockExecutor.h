@@ -16,6 +16,8 @@ void dlock_executor_install(void);
 void dlock_executor_limit_threads(long limit);
 
 /// Runs tasks on the calling thread until the process ends. Call it after `dlock_executor_install`.
+///
+/// Outside Linux, the calling thread only runs signal handlers, with all signals unblocked.
 void dlock_executor_run(void) __attribute__((noreturn));
 
 #endif

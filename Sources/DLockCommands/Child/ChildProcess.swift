@@ -201,15 +201,27 @@ final class ChildProcess: Sendable {
         return .failure(.noInterpreter(command: name.text, interpreter))
     }
 
+    /// Whether the kernel wakes a waiting parent when its stopped child continues.
+    private static var continuingWakesParent: Bool {
+        #if canImport(Darwin)
+            false
+        #else
+            true
+        #endif
+    }
+
     /// Reports the changes of the child's state until it has ended.
     private func watch(_ onEvent: (ChildEvent) -> Void) {
+        var isStopped = false
         while true {
             var change = dlock_change_exited
             var value: Int32 = 0
-            guard dlock_child_wait(identifier, &change, &value) == 0 else {
+            let polls = isStopped && !Self.continuingWakesParent
+            guard dlock_child_wait(identifier, polls, &change, &value) == 0 else {
                 // Another part of this process has reaped the child, and its exit code is lost.
                 return onEvent(.ended(.exited(EX_OSERR)))
             }
+            isStopped = change == dlock_change_stopped
             switch change {
             case dlock_change_stopped: onEvent(.stopped(value))
             case dlock_change_continued: onEvent(.continued)

@@ -7,7 +7,7 @@ import SystemCLibrary
 /// back. This file connects the input, the store and the output; ``ServeSession`` handles the requests.
 ///
 /// The locks have to last as long as the owner's work, so a signal such as Ctrl-C must not end this command. `dlock`
-/// starts with those signals blocked, and they stay so, since this command starts no ``SignalSource`` to receive them.
+/// holds those signals back until a ``SignalSource`` receives them, and this command starts none.
 struct ServeCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "serve",

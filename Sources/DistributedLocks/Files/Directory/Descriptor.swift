@@ -7,6 +7,8 @@ import SystemCLibrary
 package final class Descriptor: Sendable {
     private let number: Int32
 
+    private static let mostCreateRetries = 100
+
     /// Takes over a descriptor, and closes it at the end.
     private init(number: Int32) {
         self.number = number
@@ -43,6 +45,21 @@ package final class Descriptor: Sendable {
     }
 
     private static func open(_ path: String, _ base: Int32, _ flags: Int32) throws(PlatformErrno) -> Descriptor {
+        // On macOS, a caller that loses the race to create a file gets ENOENT. A retry opens the winner's file, unless
+        // that has been removed again. If the directory is missing, every attempt fails.
+        let canLoseRace = flags & O_CREAT != 0 && flags & O_EXCL == 0
+        var retries = canLoseRace ? mostCreateRetries : 0
+        while true {
+            do throws(PlatformErrno) {
+                return try openOnce(path, base, flags)
+            } catch {
+                guard error.code == ENOENT, retries > 0 else { throw error }
+                retries -= 1
+            }
+        }
+    }
+
+    private static func openOnce(_ path: String, _ base: Int32, _ flags: Int32) throws(PlatformErrno) -> Descriptor {
         let mode: mode_t = 0o600
         return Descriptor(
             number: try PlatformErrno.check { openat(base, path, flags | O_CLOEXEC | O_NOFOLLOW, mode) }
@@ -168,6 +185,16 @@ package final class Descriptor: Sendable {
 
     /// Waits until the file, or the entries of the directory, would survive a power failure.
     func sync() throws(PlatformErrno) {
+        #if canImport(Darwin)
+            // On macOS, `fsync` does not flush the drive's cache.
+            do throws(PlatformErrno) {
+                _ = try PlatformErrno.check { fcntl(number, F_FULLFSYNC) }
+                return
+            } catch {
+                let isUnsupported = [ENOTSUP, EOPNOTSUPP, ENOTTY, EINVAL].contains(error.code)
+                guard isUnsupported else { throw error }
+            }
+        #endif
         _ = try PlatformErrno.check { fsync(number) }
     }
 
