@@ -29,17 +29,25 @@ jobs:
       - run: swift test ${{ matrix.swift == '6.2' && '--no-parallel' || '' }}
 
   macos:
-    runs-on: macos-26
+    strategy:
+      fail-fast: false
+      matrix:
+        # They have Swift 6.2, 6.3 and 6.4.
+        runner: [macos-15, macos-26, xcode-27]
+    runs-on: ${{ matrix.runner }}
     timeout-minutes: 45
     steps:
       - uses: actions/checkout@v6
         with:
           persist-credentials: false
       - name: Select the newest Xcode
+        if: matrix.runner != 'xcode-27'
         run: sudo xcode-select --switch "$(printf '%s\n' /Applications/Xcode_*.app | grep -vi beta | sort -V | tail -n 1)"
       - run: test "$(swift run --traits Command dlock run hello -- echo ok)" = ok
+      - name: Contend for a counter, and kill a holder
+        run: scripts/lib/try-contention.sh "$(swift build --show-bin-path)/dlock"
       - run: swift build
-      - run: swift test
+      - run: swift test ${{ matrix.runner == 'macos-15' && '--no-parallel' || '' }}
 
   # The whole check. It needs namespaces, mounts and an init that reaps orphans.
   check:

@@ -7,7 +7,8 @@ import Testing
 }
 
 #if compiler(<6.3)
-    /// Swift 6.3 runs a few tests at a time, but 6.2 starts all of them at once, and their timeouts then expire.
+    /// By default all tests start at once, and their timeouts then expire. `COneThread` prevents that with an
+    /// environment variable, which Swift 6.2 ignores.
     @Test func `With Swift 6.2, the tests run one after the other`() {
         #expect(CommandLine.arguments.contains("--no-parallel"), "run `swift test --no-parallel`")
     }
