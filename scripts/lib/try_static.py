@@ -13,6 +13,8 @@ import subprocess
 import sys
 import threading
 from contextlib import ExitStack
+from dataclasses import dataclass, replace
+from enum import Enum, auto
 from pathlib import Path
 
 from store_checks import STORE_CHECKS
@@ -25,40 +27,60 @@ UNLISTED = 4242
 PASSWD = f"root:x:0:0::/:/bin/sh\napp:x:{LISTED}:{LISTED}::/home/app:/bin/sh\n"
 NAME_SERVER = "127.0.53.106"
 
-# A source of users, as LDAP is. It gives every user the home /home/remote.
-REMOTE_SOURCE = """
+# A source of users, as LDAP is. It gives every user the home HOME, and answers with STATUS.
+SOURCE = """
 #include <nss.h>
 #include <pwd.h>
-enum nss_status _nss_remote_getpwuid_r(uid_t user, struct passwd *entry, char *room, size_t size, int *error) {
-    *entry = (struct passwd){"remote", "x", user, user, "", "/home/remote", "/bin/sh"};
-    return NSS_STATUS_SUCCESS;
+enum nss_status FUNCTION(uid_t user, struct passwd *entry, char *room, size_t size, int *error) {
+    *entry = (struct passwd){"remote", "x", user, user, "", HOME, "/bin/sh"};
+    return STATUS;
 }
 """
 OWN_HOME = "file:///home/app/.local/state/dlock"
 REMOTE_HOME = "file:///home/remote/.local/state/dlock"
 NO_HOME = f"file:///tmp/dlock-{UNLISTED}"
+REFUSAL = "name one store for all of this user's processes, in DLOCK_STORE"
+PRINT_FOLDER = "run job -c 'echo $DLOCK_HELD_STORE'"
 
-# nsswitch.conf, the user, the dynamic dlock's folder, and whether the static one refuses.
+
+class Runs(Enum):
+    """When the static dlock uses the default folder. Otherwise it refuses."""
+
+    ALWAYS = auto()
+    WITH_GETENT = auto()
+    NEVER = auto()
+
+
+# nsswitch.conf, the user, the dynamic dlock's folder, and what the static one does.
+# The source `remote` has another home than /etc/passwd, and `mirror` has the same. `sss` and `systemd` are not installed.
 FOLDER_CASES = [
-    (None, LISTED, OWN_HOME, False),
-    (None, UNLISTED, NO_HOME, False),
-    ("hosts: files dns", UNLISTED, NO_HOME, False),
-    ("# passwd: remote\npasswd:\tfiles\ngroup: files remote", UNLISTED, NO_HOME, False),
-    ("passwd: compat", LISTED, OWN_HOME, False),
-    ("passwd: compat", UNLISTED, NO_HOME, False),
-    ("passwd: files remote", LISTED, OWN_HOME, False),
-    ("passwd: remote files", 0, "file:///run/dlock", False),
-    ("passwd: files remote", UNLISTED, REMOTE_HOME, True),
-    ("passwd: files # remote", UNLISTED, REMOTE_HOME, True),
-    ("passwd: remote files", LISTED, REMOTE_HOME, True),
-    ("passwd: files [SUCCESS=continue] remote", LISTED, REMOTE_HOME, True),
+    (None, LISTED, OWN_HOME, Runs.ALWAYS),
+    (None, UNLISTED, NO_HOME, Runs.ALWAYS),
+    ("hosts: files dns", UNLISTED, NO_HOME, Runs.ALWAYS),
+    ("# passwd: remote\npasswd:\tfiles\ngroup: files remote", UNLISTED, NO_HOME, Runs.ALWAYS),
+    ("passwd: compat", LISTED, OWN_HOME, Runs.ALWAYS),
+    ("passwd: compat", UNLISTED, NO_HOME, Runs.ALWAYS),
+    ("passwd: files remote", LISTED, OWN_HOME, Runs.ALWAYS),
+    ("passwd: remote files", 0, "file:///run/dlock", Runs.ALWAYS),
+    ("passwd: sss files systemd", LISTED, OWN_HOME, Runs.ALWAYS),
+    ("passwd: sss files", UNLISTED, NO_HOME, Runs.ALWAYS),
+    ("passwd: sss files systemd", UNLISTED, NO_HOME, Runs.WITH_GETENT),
+    ("passwd: systemd files", LISTED, OWN_HOME, Runs.WITH_GETENT),
+    ("passwd: mirror files", LISTED, OWN_HOME, Runs.WITH_GETENT),
+    ("passwd: files remote", UNLISTED, REMOTE_HOME, Runs.NEVER),
+    ("passwd: files # remote", UNLISTED, REMOTE_HOME, Runs.NEVER),
+    ("passwd: remote files", LISTED, REMOTE_HOME, Runs.NEVER),
+    ("passwd: sss remote files", LISTED, REMOTE_HOME, Runs.NEVER),
+    ("passwd: files [SUCCESS=continue] remote", LISTED, REMOTE_HOME, Runs.NEVER),
+    ("passwd: sss", LISTED, f"file:///tmp/dlock-{LISTED}", Runs.NEVER),
+    ("passwd: sss [UNAVAIL=return] files", LISTED, f"file:///tmp/dlock-{LISTED}", Runs.NEVER),
 ]
-REFUSAL = "name a store with --store"
 
 
+@dataclass(frozen=True)
 class Root:
-    def __init__(self, path: Path) -> None:
-        self.path = path
+    path: Path
+    has_proc: bool = True
 
     def write(self, name: str, text: str) -> None:
         (self.path / name).write_text(text)
@@ -71,11 +93,15 @@ class Root:
 
     def expect(self, what: str, script: str, text: str, *variables: str, user: int = LISTED) -> None:
         """Exits unless the script prints the text. All its processes end with it."""
-        namespaces = ["unshare", "--mount", "--pid", "--kill-child", f"--mount-proc={self.path}/proc"]
+        namespaces = ["unshare", "--mount", "--pid", "--kill-child"]
+        if self.has_proc:
+            namespaces.append(f"--mount-proc={self.path}/proc")
         # The first process stays root: a change of its user would cancel --kill-child.
+        # It is a shell, which reaps orphans: without /proc, dlock cannot tell a zombie from a running command.
+        init = ["sh", "-c", '"$@"; exit', "init"]
         identity = ["timeout", "--foreground", "100", "chroot", f"--userspec=+{user}:+{user}", "--groups=", str(self.path)]
         shell = ["/bin/env", "-i", "PATH=/usr/local/bin:/bin", *variables, "sh", "-c"]
-        command = [*namespaces, *identity, *shell, script]
+        command = [*namespaces, *init, *identity, *shell, script]
         done = subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=120, check=False)
         if text not in done.stdout:
             sys.exit(f"scripts/lib/try-static.sh: {what}: expected '{text}', but got:\n{done.stdout}")
@@ -97,6 +123,9 @@ class LoopbackNames(socketserver.BaseRequestHandler):
 def try_store(root: Root, name: str, url: str) -> None:
     for what, script, text in STORE_CHECKS:
         root.expect(f"{name}: {what}", script, text, f"DLOCK_STORE={url}")
+        # `hold` needs /proc.
+        if "dlock hold" not in script:
+            replace(root, has_proc=False).expect(f"{name}, without /proc: {what}", script, text, f"DLOCK_STORE={url}")
 
 
 def try_stores(root: Root) -> None:
@@ -137,32 +166,71 @@ def try_host_names(root: Root) -> None:
 
 
 def add_dynamic_dlock(root: Root, dlock: Path) -> None:
-    """Adds it as /bin/dynamic-dlock, with glibc and the sources `compat` and `remote`."""
+    """Adds it as /bin/dynamic-dlock, with glibc and the sources `compat`, `remote` and `mirror`."""
     root.copy(dlock, "bin/dynamic-dlock")
     libraries = [Path(path) for path in re.findall(r"(/\S+) \(0x", subprocess.check_output(["ldd", dlock], text=True))]
     folder = next(library.parent for library in libraries if library.name == "libc.so.6")
     for library in [*libraries, folder / "libnss_compat.so.2"]:
         root.copy(library, str(library.relative_to("/")))
-    module = root.path / folder.relative_to("/") / "libnss_remote.so.2"
-    subprocess.run(["cc", "-shared", "-fPIC", "-x", "c", "-o", str(module), "-"], input=REMOTE_SOURCE, text=True, check=True)
+    add_source(root, "remote", "/home/remote")
+    add_source(root, "mirror", "/home/app")
+
+
+def add_source(root: Root, name: str, home: str, status: str = "SUCCESS") -> Path:
+    """Installs a source of users beside glibc, and returns its module."""
+    module = next(root.path.rglob("libc.so.6")).with_name(f"libnss_{name}.so.2")
+    macros = [f"-DFUNCTION=_nss_{name}_getpwuid_r", f'-DHOME="{home}"', f"-DSTATUS=NSS_STATUS_{status}"]
+    subprocess.run(["cc", "-shared", "-fPIC", *macros, "-x", "c", "-o", str(module), "-"], input=SOURCE, text=True, check=True)
+    return module
+
+
+def compare_folders(root: Root, what: str, user: int, folder: str, runs: Runs) -> None:
+    """Runs the dynamic dlock, and the static one with and without getent."""
+    remote_home = root.path / "home/remote"
+    shutil.rmtree(remote_home, ignore_errors=True)
+    remote_home.mkdir()
+    os.chown(remote_home, user, user)
+    root.expect(f"{what}: the dynamic dlock uses {folder}", f"dynamic-dlock {PRINT_FOLDER}", f"{folder}\n", user=user)
+
+    def expect_static(system: str, refuses: bool) -> None:
+        outcome, text = ("refuses", REFUSAL) if refuses else ("uses it too", f"{folder}\n")
+        root.expect(f"{what}: {system}, the static dlock {outcome}", f"dlock {PRINT_FOLDER}", text, user=user)
+
+    root.copy(Path("/usr/bin/getent"), "usr/bin/getent")
+    expect_static("with getent", refuses=runs is Runs.NEVER)
+    (root.path / "usr/bin/getent").unlink()
+    expect_static("without getent", refuses=runs is not Runs.ALWAYS)
 
 
 def try_default_folders(root: Root) -> None:
-    remote_home = root.path / "home/remote"
-    for sources, user, folder, refuses in FOLDER_CASES:
+    for sources, user, folder, runs in FOLDER_CASES:
         (root.path / "etc/nsswitch.conf").unlink(missing_ok=True)
         if sources is not None:
             root.write("etc/nsswitch.conf", f"{sources}\n")
-        shutil.rmtree(remote_home, ignore_errors=True)
-        remote_home.mkdir()
-        os.chown(remote_home, user, user)
-        what = f"user {user} with {sources!r}"
-        arguments = "run job -c 'echo $DLOCK_HELD_STORE'"
-        root.expect(f"{what}: the dynamic dlock uses {folder}", f"dynamic-dlock {arguments}", f"{folder}\n", user=user)
-        if refuses:
-            root.expect(f"{what}: the static dlock refuses", f"dlock {arguments}", REFUSAL, user=user)
-        else:
-            root.expect(f"{what}: so does the static dlock", f"dlock {arguments}", f"{folder}\n", user=user)
+        compare_folders(root, f"user {user} with {sources!r}", user, folder, runs)
+
+
+def try_installed_sssd(root: Root) -> None:
+    root.write("etc/nsswitch.conf", "passwd: sss files systemd\n")
+    state = root.path / "var/lib/sss"
+    state.mkdir(parents=True)
+    add_source(root, "sss", "/home/remote", status="UNAVAIL")
+    compare_folders(root, "SSSD is stopped", LISTED, OWN_HOME, Runs.WITH_GETENT)
+    module = add_source(root, "sss", "/home/remote")
+    compare_folders(root, "SSSD answers without a socket, as from its memory cache", LISTED, REMOTE_HOME, Runs.NEVER)
+    module.unlink()
+    state.rmdir()
+
+
+def try_failing_getent(root: Root) -> None:
+    root.write("etc/nsswitch.conf", "passwd: remote files\n")
+    getent = root.path / "bin/getent"
+    for program in ("#!/bin/sh\nexit 0\n", "#!/bin/sh\nexit 1\n", "#!/bin/sh\nkill -9 $$\n", "#!/missing\n"):
+        getent.write_text(program)
+        getent.chmod(0o755)
+        for user in (LISTED, UNLISTED):
+            root.expect(f"the getent {program!r} confirms nothing for user {user}", "dlock run job -- true", REFUSAL, user=user)
+    getent.unlink()
 
 
 def try_refusal(root: Root) -> None:
@@ -201,6 +269,8 @@ def main(root: Root, dynamic: Path) -> None:
     try_host_names(root)
     add_dynamic_dlock(root, dynamic)
     try_default_folders(root)
+    try_installed_sssd(root)
+    try_failing_getent(root)
     try_refusal(root)
 
 
