@@ -4,7 +4,9 @@ import Testing
 
 /// The built `dlock`, run as users run it: another process, with a store of its own.
 struct CommandLineTool: Sendable {
-    static let path = PackageRoot.program("dlock")
+    /// The static `dlock`, if `scripts/test --soak` tests that one. Its file is also named `dlock`.
+    private static let staticPath = ProcessInfo.processInfo.environment["DLOCK_TEST_STATIC"]
+    static let path = staticPath ?? PackageRoot.program("dlock")
 
     /// For other files of the test.
     let scratch = Scratch()
@@ -52,7 +54,12 @@ struct CommandLineTool: Sendable {
     }
 
     private func launch(_ words: [String], _ more: [String: String]) throws -> RunningProcess {
-        try RunningProcess(words, environment: ["DLOCK_STORE": store].merging(environment) { $1 }.merging(more) { $1 })
+        let variables = ["DLOCK_STORE": store].merging(environment) { $1 }.merging(more) { $1 }
+        // The test could pass without the condition that its library makes.
+        if Self.staticPath != nil, variables["LD_PRELOAD"] != nil {
+            try skipTest("needs LD_PRELOAD, which the static dlock ignores")
+        }
+        return try RunningProcess(words, environment: variables)
     }
 
     /// Starts a command that writes its token when it has the lock, and ends when it is sent a line.
