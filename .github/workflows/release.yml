@@ -24,6 +24,7 @@ jobs:
   package:
     needs: sysroots
     strategy:
+      fail-fast: false
       matrix:
         runner: [ubuntu-24.04, ubuntu-24.04-arm]
     runs-on: ${{ matrix.runner }}
@@ -31,7 +32,7 @@ jobs:
       image: swift:6.3-bookworm
       # The trials of the image and of the static dlock need namespaces.
       options: --privileged --init
-    timeout-minutes: 60
+    timeout-minutes: 120
     steps:
       - uses: actions/checkout@v6
         with:
@@ -48,6 +49,10 @@ jobs:
       - run: scripts/package --sysroot "/opt/sysroots/$(uname -m)-conda-linux-gnu/sysroot"
       - name: The tag is the version
         run: test -f ".build/package/dlock-${GITHUB_REF_NAME#v}-$(uname -m).tar.gz"
+      - name: The tests pass with the dependencies that dlock was built with
+        run: |
+          cp .build/package/dlock-*.resolved Package.resolved
+          swift test --force-resolved-versions
       - run: scripts/lib/try-image.sh .build/package/*.oci.tar
       - run: scripts/lib/try-clients.sh .build/package
       - run: scripts/lib/try-static.sh .build/package
@@ -73,6 +78,8 @@ jobs:
 
   draft:
     needs: package
+    # Also after a failed job. That job uploads no files, and the run still counts as failed.
+    if: ${{ !cancelled() }}
     runs-on: ubuntu-24.04
     permissions:
       contents: write
@@ -81,6 +88,8 @@ jobs:
         with:
           pattern: package-*
           merge-multiple: true
+      - name: A release needs the files of x86-64, which include the npm client and the source of glibc
+        run: test -f SHA256SUMS-x86_64
       - run: sha256sum --check SHA256SUMS-*
       - run: gh release create "$GITHUB_REF_NAME" --repo "$GITHUB_REPOSITORY" --draft --verify-tag --notes "See CHANGELOG.md." ./*
         env:
