@@ -2,6 +2,7 @@
 # Packs the Python client and dlock into a wheel: make-wheel.sh DLOCK COPYRIGHT FOLDER [TAG]
 #
 # COPYRIGHT has the notices of the libraries in dlock. TAG is the wheel's platform; by default, the oldest manylinux that fits.
+# A musllinux TAG is for the static dlock.
 set -euo pipefail
 binary=$(realpath "$1") copyright=$(realpath "$2") output=$(realpath "$3") tag=${4:-}
 cd "$(dirname "$0")/../.."
@@ -16,6 +17,11 @@ cp -r Clients/Python "$work/source"
 cp LICENSE "$work/source/"
 install -D -m 755 "$binary" "$work/source/distributed_locks/bin/dlock"
 install -m 644 "$copyright" "$work/source/distributed_locks/bin/copyright"
+
+# The static dlock contains glibc.
+if [[ $tag = musllinux_* ]]; then
+    sed -i -E 's/^license = "(.*)"$/license = "\1 AND LGPL-2.1-or-later"/' "$work/source/pyproject.toml"
+fi
 
 # Prints a command's output only if it fails.
 quietly() {

@@ -48,6 +48,7 @@ expect "the wheel brings dlock" 0 'wrote the balance 30' without_dlock "${worker
 # pip takes this wheel only for musl, unless it is told the platform.
 "${pip[@]}" install --no-index --platform "musllinux_1_1_$(uname -m)" --only-binary :all: --target musl "$packages"/static/*.whl
 expect "the musllinux wheel brings dlock" 0 'wrote the balance 30' without_dlock PYTHONPATH=musl "${worker[@]}"
+expect "that wheel declares the license of glibc" 0 'AND LGPL-2.1-or-later' grep '^License-Expression:' musl/*.dist-info/METADATA
 
 "${pip[@]}" install "git+file://$checkout#subdirectory=Clients/Python"
 expect "from a git URL, Python finds dlock on PATH" 0 'wrote the balance 30' with_dlock "${worker[@]}"
