@@ -26,12 +26,10 @@ final class RequestTurns: Sendable {
     private static let grace = Duration.milliseconds(500)
 
     private let service: LockService
-    private let servers: (any Reconnecting)?
     private let state = Mutex(State())
 
-    init(_ service: LockService, servers: (any Reconnecting)?) {
+    init(_ service: LockService) {
         self.service = service
-        self.servers = servers
     }
 
     var isEmpty: Bool { state.withLock { $0.order.isEmpty && $0.admissions.isEmpty } }
@@ -118,7 +116,7 @@ final class RequestTurns: Sendable {
     /// Connects before the turn comes, so that an outage fails each request at its own limit, and with the true cause.
     private func awaitConnection(for name: LockName, _ limit: WaitLimit) async throws {
         do {
-            try await servers?.awaitConnection(for: name, waitLimit: limit)
+            try await service.outages.awaitConnection(for: name, limit)
         } catch {
             throw service.explainingShortWait(error, limit)
         }

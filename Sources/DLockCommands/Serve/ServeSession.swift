@@ -17,8 +17,6 @@ final class ServeSession: Sendable {
     }
 
     let service: LockService
-    /// `nil` for a store without a server.
-    let servers: (any Reconnecting)?
     let timers: Timers
     /// Keeps the requests for one name in the order of the input.
     let turns: RequestTurns
@@ -54,8 +52,7 @@ final class ServeSession: Sendable {
         self.warn = warn
         self.send = send
         timers = Timers(clock: service.clock)
-        servers = store as? any Reconnecting
-        turns = RequestTurns(service, servers: servers)
+        turns = RequestTurns(service)
     }
 
     /// Handles one line of input. Only one thread at a time may call it.

@@ -3,9 +3,6 @@ import DistributedLocks
 /// One `status` or `connect` request of `dlock serve`, which a client in another language has sent. Neither holds a
 /// lock, so its only event is the final one, `ended`.
 struct ServedQuery {
-    /// The lock name that picks the node to connect to in a Redis Cluster. No request is sent for this name.
-    private static let connectionName = "dlock"
-
     let id: Int64
     let session: ServeSession
 
@@ -25,7 +22,7 @@ struct ServedQuery {
     /// Waits until the store is connected. A store without a server succeeds at once.
     func connect(timeout: Duration?) async throws -> ServeEvent {
         let limit = timeout.map { service.waitLimit(timeout: $0) } ?? service.outages.requestLimit
-        try await session.servers?.awaitConnection(for: LockName(Self.connectionName), waitLimit: limit)
+        try await service.outages.awaitConnection(for: LockName(OutagePolicy.anyName), limit)
         // The credentials have worked, so a later denial is retried.
         service.recordAcceptedLogin()
         return .ended(id: id, nil)

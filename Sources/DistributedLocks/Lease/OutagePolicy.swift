@@ -63,6 +63,9 @@ package struct OutagePolicy: Sendable {
 
     // MARK: Retrying
 
+    /// Picks the node of a Redis Cluster that a request about no particular lock waits for. Nothing is sent for it.
+    package static let anyName = "dlock"
+
     /// Whether an error passes by itself. Any other error is a refusal, and is reported without waiting.
     func isOutage(_ error: LockError) -> Bool {
         switch error {
@@ -75,6 +78,25 @@ package struct OutagePolicy: Sendable {
     /// Whether a request that has failed without waiting may succeed if it waits.
     func isWorthWaiting(after error: any Error) -> Bool {
         (error as? LockError).map { $0.isConflict || isOutage($0) || $0.isAboutBusyFile } ?? false
+    }
+
+    /// Waits for a connection to the server of a name, as an acquire with this limit does. Sends nothing.
+    package func awaitConnection(for name: LockName, _ limit: WaitLimit) async throws {
+        guard let servers else { return }
+        guard limit == .none else { return try await servers.awaitConnection(for: name, waitLimit: limit) }
+        try await outlastingSlowLookup(name) { try await servers.awaitConnection(for: name, waitLimit: .none) }
+    }
+
+    /// Sends an idempotent request once, unless a slow DNS lookup keeps it from its server: that is no outage.
+    func outlastingSlowLookup<Value>(_ name: LockName, _ request: () async throws -> Value) async throws -> Value {
+        guard let servers else { return try await request() }
+        let start = store.clock.now
+        do {
+            return try await request()
+        } catch let error as LockError where isOutage(error) {
+            guard let limit = servers.lookupLimit(ofRequestAt: start) else { throw error }
+            return try await retrying(name, .until(limit)) { _ in try await request() }
+        }
     }
 
     /// Sends an idempotent request until the store answers it.
@@ -94,7 +116,7 @@ package struct OutagePolicy: Sendable {
         var (pause, mayHaveTakenEffect) = (Duration.zero, false)
         while true {
             // Apart from the request, so that a failure to connect never counts as an attempt.
-            try await servers?.awaitConnection(for: name, waitLimit: limit)
+            try await awaitConnection(for: name, limit)
             do {
                 return try await request(mayHaveTakenEffect)
             } catch let error as LockError where isOutage(error) {

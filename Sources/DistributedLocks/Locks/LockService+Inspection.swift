@@ -10,7 +10,7 @@ extension LockService {
     ///
     /// - Throws: ``LockError``.
     public func status(of name: LockName) async throws -> LockStatus {
-        let status = try await store.statusIncludingPool(of: name)
+        let status = try await outages.outlastingSlowLookup(name) { try await store.statusIncludingPool(of: name) }
         keeper.storeAccepted()
         return forUsers(status)
     }
@@ -29,7 +29,9 @@ extension LockService {
         guard store.capabilities.listsNames else {
             throw LockError.unsupported(store: store.label, feature: "listing names")
         }
-        return LockStatus.mergingPools(try await store.list().filter { !$0.isNoteLock }).map(forUsers)
+        let name = try LockName(OutagePolicy.anyName)
+        let locks = try await outages.outlastingSlowLookup(name) { try await store.list() }
+        return LockStatus.mergingPools(locks.filter { !$0.isNoteLock }).map(forUsers)
     }
 
     /// The status with its sequence numbers, and with the offset added to its tokens.

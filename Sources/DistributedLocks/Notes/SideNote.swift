@@ -33,7 +33,9 @@ struct SideNote: Sendable {
         self.outlastsClosing = outlastsClosing
     }
 
-    func read() async throws -> [UInt8] { try await store.peekNote(of: name) }
+    func read() async throws -> [UInt8] {
+        try await service.outages.outlastingSlowLookup(name) { try await store.peekNote(of: name) }
+    }
 
     /// Replaces the note, unless `change` returns `nil`. Retries during an outage, so `change` may see its own result.
     func update(_ change: (LockNote) async throws -> [UInt8]?) async throws {

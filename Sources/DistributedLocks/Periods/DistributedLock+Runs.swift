@@ -13,7 +13,9 @@ extension DistributedLock {
     ///   ``StoreCapabilities/keepsNotes``.
     public func lastRun() async throws -> OnceRun? {
         try service.checkNotes()
-        let (note, isUnderWay) = try await service.store.noteOfRuns(name, needsTime: false)
+        let (note, isUnderWay) = try await service.outages.outlastingSlowLookup(name) {
+            try await service.store.noteOfRuns(name, needsTime: false)
+        }
         guard !OnceNote.isNewer(note.bytes) else {
             throw LockError.storeFailed(
                 store: service.store.label,

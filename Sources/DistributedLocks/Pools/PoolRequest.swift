@@ -110,12 +110,16 @@ struct PoolRequest: Sendable {
         return try await PoolWaiter.run(self)
     }
 
+    private func status(of name: LockName) async throws -> LockStatus {
+        try await service.outages.outlastingSlowLookup(name) { try await service.store.status(of: name) }
+    }
+
     /// Takes resources without waiting, and only those that the waiters can spare. The request stays out of the queue:
     /// if several tried its lock at once, all but one would fail, even in an idle pool.
     private func tryOnce() async throws -> LeaseGroup {
         try service.checkOpen()
-        let queue = try await service.store.status(of: pool.queueName)
-        let entries = try await service.store.status(of: pool.name)
+        let queue = try await status(of: pool.queueName)
+        let entries = try await status(of: pool.name)
         let tickets = entries.unserved(of: queue.participants).map(\.poolTicket)
         let earlier = pool.goesNext ? tickets.filter(\.goesNext) : tickets
         let taken = Set(PoolEntry.latest(in: entries).keys)

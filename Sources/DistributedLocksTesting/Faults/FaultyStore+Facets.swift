@@ -47,6 +47,10 @@ extension FaultyStore: Reconnecting {
         try await servers?.awaitConnection(for: name, waitLimit: waitLimit)
     }
 
+    package func lookupLimit(ofRequestAt start: LeaseClock.Instant) -> LeaseClock.Instant? {
+        servers?.lookupLimit(ofRequestAt: start)
+    }
+
     package func isPartOfFailover(_ failure: LockError) -> Bool { servers?.isPartOfFailover(failure) ?? false }
 }
 

@@ -64,6 +64,6 @@ struct Cluster: Sendable {
         configuration.tls = tls
         if let proxy { return try ProxyDialer(proxy, to: address, configuration, on: platform) }
         guard tls != nil else { return platform.dialer }
-        return try ChannelDialer(configuration, eventLoop: platform.executor.eventLoop, resolver: platform.resolver)
+        return try ChannelDialer(configuration, eventLoop: platform.executor.eventLoop, resolver: platform.lookups)
     }
 }

@@ -18,7 +18,10 @@ public struct KubernetesConfiguration: Hashable, Sendable {
     /// and a client has to watch a dead holder for its whole lease.
     public var clockMargin: Duration? = .seconds(10)
     /// The request timeout: a later reply counts as lost.
-    public var requestTimeout = Duration.seconds(5)
+    public var requestTimeout = Duration.seconds(5) {
+        didSet { explicitTimeouts.request = requestTimeout }
+    }
+    package private(set) var explicitTimeouts = ExplicitTimeouts()
     /// How long a request without a timeout waits for the first connection.
     public var connectWait = Duration.seconds(30)
 

@@ -24,7 +24,7 @@ struct ProxyDialer: Dialer {
         toServer = try ChannelDialer(configuration, eventLoop: platform.executor.eventLoop)
         // As in client-go, the cluster's TLS settings apply to the proxy too.
         configuration.tls = proxy.scheme == .https ? given.tls ?? ServerTLS() : nil
-        toProxy = try ChannelDialer(configuration, eventLoop: platform.executor.eventLoop, resolver: platform.resolver)
+        toProxy = try ChannelDialer(configuration, eventLoop: platform.executor.eventLoop, resolver: platform.lookups)
     }
 
     func resolve(_ name: ServerName) -> EventLoopFuture<[Endpoint]> {

@@ -160,6 +160,10 @@ extension KubernetesStore: Reconnecting {
         try await api.connect(effort(for: waitLimit).connectionWait(at: clock.now))
     }
 
+    package func lookupLimit(ofRequestAt start: LeaseClock.Instant) -> LeaseClock.Instant? {
+        queue.lookups.limit(ofRequestAt: start)
+    }
+
     /// The errors of a failover are all `unreachable`.
     package func isPartOfFailover(_ failure: LockError) -> Bool { false }
 }

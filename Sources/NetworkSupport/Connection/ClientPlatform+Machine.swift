@@ -20,8 +20,9 @@ extension ClientPlatform {
         guard ClientBootstrap(validatingGroup: eventLoop) != nil else {
             throw .invalid("a store needs the event loops of NIOPosix: pass a MultiThreadedEventLoopGroup, or no group")
         }
-        let dialer = try ChannelDialer(configuration, eventLoop: eventLoop, resolver: resolver)
+        let lookups = NameLookups(for: configuration, by: resolver, clock: clock)
+        let dialer = try ChannelDialer(configuration, eventLoop: eventLoop, resolver: lookups)
         let executor = EventLoopExecutor(eventLoop, mayShutDown: group != nil)
-        self.init(clock: clock, random: random, logger: logger, executor: executor, dialer: dialer, resolver: resolver)
+        self.init(clock: clock, random: random, logger: logger, executor: executor, dialer: dialer, lookups: lookups)
     }
 }

@@ -14,8 +14,8 @@ package struct ClientPlatform: Sendable {
     package let executor: EventLoopExecutor
     /// Finds the addresses of servers, and opens connections to them.
     package private(set) var dialer: any Dialer
-    /// For a store that makes its own dialers.
-    package let resolver: any Resolver
+    /// The resolver of all dialers of the store.
+    package let lookups: NameLookups
     /// All tasks of the store, which closing waits for.
     package let tasks: BackgroundTasks
 
@@ -26,14 +26,14 @@ package struct ClientPlatform: Sendable {
         logger: Logger,
         executor: EventLoopExecutor,
         dialer: any Dialer,
-        resolver: any Resolver = SystemResolver()
+        lookups: NameLookups? = nil
     ) {
         self.clock = clock
         self.random = random
         self.logger = logger.forLibrary(clock: clock)
         self.executor = executor
         self.dialer = dialer
-        self.resolver = resolver
+        self.lookups = lookups ?? NameLookups(clock: clock)
         tasks = BackgroundTasks(executor: executor)
     }
 

@@ -34,6 +34,7 @@ public import Synchronization
     private let clock: LeaseClock
     private let timers: Timers
     private let logger: Logger
+    private let slowLookup: @Sendable () -> ConnectionFailure?
     private let addressKey: String
     /// How long a request without a limit waits for the very first connection.
     private let firstWait: Duration
@@ -49,12 +50,14 @@ public import Synchronization
     ///   - clock: The clock of the waits.
     ///   - timers: The timers that end waits.
     ///   - logger: Gets the failures, and a warning when a request waits for the store.
+    ///   - slowLookup: The failure for a DNS lookup that still delays the connection, if there is one.
     ///   - onDenied: Called when no server accepts the client.
     package init<Configuration: ServerConfiguration>(
         _ configuration: Configuration,
         clock: LeaseClock,
         timers: Timers,
         logger: Logger,
+        slowLookup: @escaping @Sendable () -> ConnectionFailure? = { nil },
         onDenied: @escaping @Sendable (LockError) -> Void
     ) {
         store = configuration.label
@@ -63,6 +66,7 @@ public import Synchronization
         self.clock = clock
         self.timers = timers
         self.logger = logger
+        self.slowLookup = slowLookup
         self.onDenied = onDenied
     }
 
@@ -255,10 +259,11 @@ public import Synchronization
         }
         if Task.isCancelled { throw RequestFailure.cancelled }
         if let result { return try result.get() }
+        let lookupError = slowLookup()?.lockError(store: store)
         let error = state.withLock { state in
             let late = LockError.unreachable(store: store, reason: "the password closure has not returned in time")
             if state.awaitsPassword { return late }
-            return state.lastError ?? .unreachable(store: store, reason: "no connection in time")
+            return lookupError ?? state.lastError ?? .unreachable(store: store, reason: "no connection in time")
         }
         guard case .unreachable(_, let reason) = error, let note else { throw error }
         throw LockError.unreachable(store: store, reason: "\(reason); \(note)")

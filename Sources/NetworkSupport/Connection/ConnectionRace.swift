@@ -170,8 +170,7 @@ struct ConnectionRace: Sendable {
         }
         effects += giveWay(at: now)
         guard !resolving.isEmpty, resolveEnd <= now else { return effects }
-        let reason = "the DNS lookup took longer than \(terms.timeout.shortText)"
-        let late = resolving.map { ConnectionFailure(.passing, reason).at("\($0)") }
+        let late = resolving.map { ConnectionFailure.slowLookup(after: terms.timeout).at("\($0)") }
         resolving = []
         return effects + late.map { note($0) }
     }

@@ -102,6 +102,7 @@ package final class Reconnector<Connection: Sendable> {
             clock: platform.clock,
             timers: timers,
             logger: platform.logger,
+            slowLookup: { [lookups = platform.lookups] in lookups.failure(of: names) },
             onDenied: onDenied
         )
         words = NetworkErrorText(tlsScheme: Configuration.tlsScheme)

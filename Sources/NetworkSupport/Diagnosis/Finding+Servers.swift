@@ -28,6 +28,8 @@ extension Finding {
         let remedy =
             switch error {
             case LockError.denied: "Check the user, the password and the user's permissions."
+            case LockError.unreachable(_, let reason) where reason.contains(ConnectionFailure.slowLookupText):
+                "Check the name servers in /etc/resolv.conf. One that is silent delays every new connection."
             case LockError.unreachable: "Check the address, and that the server runs and can be reached from here."
             default: "Fix what the error names."
             }

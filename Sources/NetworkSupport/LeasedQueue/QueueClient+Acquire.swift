@@ -82,12 +82,12 @@ extension QueueClient {
         while true {
             var wasSent = false
             do {
-                if !store.isConnected(for: record) { try await connect(record, on: store) }
+                if !store.isConnected(for: record) { try await connect(record, on: store, retries) }
                 // The client may have closed while connecting. Closing sends no release to a server without a
                 // connection, so a request that left now would leave its claim behind.
                 guard !isClosed else { throw RequestFailure.closed }
                 wasSent = true
-                let deadline = record.effort.replyDeadline(at: clock.now)
+                let deadline = retries.effort(of: record).replyDeadline(at: clock.now)
                 let answer = try await store.ask(record, retries.attempt, until: deadline)
                 retries.reset()
                 if case .declined(let place) = answer {
@@ -106,8 +106,8 @@ extension QueueClient {
         }
     }
 
-    private func connect(_ record: ClaimRecord, on store: any QueueStore) async throws {
-        let wait = record.effort.connectionWait(at: clock.now)
+    private func connect(_ record: ClaimRecord, on store: any QueueStore, _ retries: AcquireRetries) async throws {
+        let wait = retries.effort(of: record).connectionWait(at: clock.now)
         // The interruption ends this step, like the wait in the queue, when the service closes.
         try await record.interruption.running { try await store.connect(for: record, wait) }
     }

@@ -13,6 +13,15 @@ struct AcquireRetries {
     fileprivate var backoff: Backoff?
     /// The error of the last attempt.
     fileprivate var refusal: (any Error)?
+    /// Until when a request without a wait goes on, once it has met a slow DNS lookup.
+    fileprivate var lookupLimit: LeaseClock.Instant?
+
+    /// The limits of the claim's next attempt.
+    @inline(__always)
+    func effort(of record: ClaimRecord) -> AcquireEffort {
+        guard let lookupLimit else { return record.effort }
+        return record.effort.outlastingLookup(until: lookupLimit)
+    }
 
     /// Clears the backoff and the error, since the server has replied.
     mutating func reset() {
@@ -31,6 +40,10 @@ extension QueueClient {
         _ retries: inout AcquireRetries
     ) async throws {
         if record.mayBeStored { retries.attempt.advance() }
+        if retries.lookupLimit == nil, let limit = lookupLimit(after: error, record, on: store) {
+            retries.lookupLimit = limit
+            return
+        }
         // If the server refused the previous attempt, that refusal is the error to report, and not a timeout.
         let isRefused = retries.refusal.map { !($0 is RequestFailure) } ?? false
         if !isRefused, let timeout = timeout(after: error, record, on: store) { throw timeout }
@@ -49,7 +62,7 @@ extension QueueClient {
         // The previous error, such as a refusal by the server, tells the user more than "no answer in time".
         let cause = error as? RequestFailure == .overdue ? retries.refusal ?? error : error
         retries.refusal = cause
-        let effort = record.effort
+        let effort = retries.effort(of: record)
         let reason = store.translate(cause, of: record)
         if isClosed { throw LockError.closed(store: label) }
         try record.interruption.check()
@@ -66,6 +79,14 @@ extension QueueClient {
             }
             try await pause(or: reason, effort, &retries)
         }
+    }
+
+    /// Until when a request without a wait goes on after this error; `nil` unless a slow DNS lookup may be its cause.
+    private func lookupLimit(after error: any Error, _ record: ClaimRecord, on store: any QueueStore)
+        -> LeaseClock.Instant?
+    {
+        guard !record.mayWait, case LockError.unreachable = store.translate(error, of: record) else { return nil }
+        return lookups.limit(ofRequestAt: record.effort.start)
     }
 
     /// Limits warnings: none in the first two seconds of an acquire, and at most one a minute for the whole client.

@@ -44,6 +44,7 @@ package final class QueueClient: Sendable {
     let logger: Logger
     let timers: Timers
     let tasks: BackgroundTasks
+    package let lookups: NameLookups
     let state = Mutex(State())
 
     /// Makes a client without claims.
@@ -54,6 +55,7 @@ package final class QueueClient: Sendable {
         random = platform.random
         logger = platform.logger
         tasks = platform.tasks
+        lookups = platform.lookups
         self.timers = timers
     }
 

@@ -8,10 +8,12 @@ package struct AcquireEffort: Sendable {
     private static let burst = 256
 
     /// The time of the call.
-    let start: LeaseClock.Instant
+    package let start: LeaseClock.Instant
     package let waitLimit: WaitLimit
     private let requestTimeout: Duration
     private var isInGrace = false
+    /// Whether the request has no wait, and goes on because of a slow DNS lookup.
+    private var outlastsLookup = false
     /// The instant until which the client sends for the request, its withdrawal included; `nil` for no limit.
     package private(set) var end: LeaseClock.Instant?
 
@@ -38,9 +40,18 @@ package struct AcquireEffort: Sendable {
         (end, isInGrace) = (now.advanced(by: Self.grace), true)
     }
 
+    /// The effort of a request without a wait that has met a slow DNS lookup: it may connect and send until `limit`.
+    package func outlastingLookup(until limit: LeaseClock.Instant) -> AcquireEffort {
+        var effort = self
+        effort.end = limit
+        effort.outlastsLookup = true
+        return effort
+    }
+
     /// How long to wait for a connection, beginning now.
     package func connectionWait(at now: LeaseClock.Instant) -> ConnectionWait {
-        switch waitLimit {
+        if outlastsLookup, let end { return .patient(until: end) }
+        return switch waitLimit {
         case .none: .oneRound(until: replyDeadline(at: now))
         // After the wait limit, the request still has to be withdrawn from the store.
         case .until(let instant): now < instant ? .patient(until: instant) : .usual(until: replyDeadline(at: now))

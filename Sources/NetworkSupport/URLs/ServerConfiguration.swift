@@ -36,6 +36,8 @@ package protocol ServerConfiguration: Sendable {
     var tls: ServerTLS? { get set }
     /// An answer that takes longer counts as lost.
     var requestTimeout: Duration { get set }
+    /// The timeouts that the user has set.
+    var explicitTimeouts: ExplicitTimeouts { get }
     /// How long a request without a time limit waits for the very first connection.
     var connectWait: Duration { get set }
     /// How long one attempt to connect may take.

@@ -75,11 +75,16 @@ public struct PostgresConfiguration: Hashable, Sendable {
     /// Command-line options for the server process: libpq's `options`.
     public var serverOptions: String?
     /// The timeout of one connection attempt.
-    public var connectTimeout: Duration = .seconds(5)
+    public var connectTimeout: Duration = .seconds(5) {
+        didSet { explicitTimeouts.connect = connectTimeout }
+    }
     /// How long a request without a timeout waits for the first connection.
     public var connectWait: Duration = .seconds(30)
     /// The request timeout: a later reply counts as lost.
-    public var requestTimeout: Duration = .seconds(5)
+    public var requestTimeout: Duration = .seconds(5) {
+        didSet { explicitTimeouts.request = requestTimeout }
+    }
+    package private(set) var explicitTimeouts = ExplicitTimeouts()
 }
 
 extension PostgresConfiguration {

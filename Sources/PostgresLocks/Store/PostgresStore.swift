@@ -172,6 +172,10 @@ extension PostgresStore: Reconnecting {
         }
     }
 
+    package func lookupLimit(ofRequestAt start: LeaseClock.Instant) -> LeaseClock.Instant? {
+        queue.lookups.limit(ofRequestAt: start)
+    }
+
     /// Always `false`: the errors of a failover are all `unreachable` already.
     package func isPartOfFailover(_ failure: LockError) -> Bool { false }
 }

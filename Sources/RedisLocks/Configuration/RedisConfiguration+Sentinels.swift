@@ -20,7 +20,7 @@ extension RedisConfiguration {
     func sentinelDialer(on platform: ClientPlatform) throws(LockError) -> (any Dialer)? {
         guard let forSentinels else { return nil }
         return try Self.aboutSentinels { () throws(LockError) in
-            try ChannelDialer(forSentinels, eventLoop: platform.executor.eventLoop)
+            try ChannelDialer(forSentinels, eventLoop: platform.executor.eventLoop, resolver: platform.lookups)
         }
     }
 

@@ -1,5 +1,5 @@
 public import DistributedLocks
-import NetworkSupport
+package import NetworkSupport
 
 /// Where the Redis server is, and how to talk to it.
 public struct RedisConfiguration: Hashable, Sendable {
@@ -22,12 +22,17 @@ public struct RedisConfiguration: Hashable, Sendable {
     /// The prefix of every lock name, so that several applications can share a server.
     public var keyPrefix = ""
     /// The timeout for connecting to a server and authenticating.
-    public var connectTimeout: Duration = .seconds(5)
+    public var connectTimeout: Duration = .seconds(5) {
+        didSet { explicitTimeouts.connect = connectTimeout }
+    }
     /// How long a request without a timeout waits for the first connection. After that, it waits for a reconnect
     /// without a limit.
     public var connectWait: Duration = .seconds(30)
     /// The request timeout: a later reply counts as lost.
-    public var requestTimeout: Duration = .seconds(5)
+    public var requestTimeout: Duration = .seconds(5) {
+        didSet { explicitTimeouts.request = requestTimeout }
+    }
+    package private(set) var explicitTimeouts = ExplicitTimeouts()
     /// How many replicas must acknowledge a grant and every renewal.
     public var requiredReplicas = 0
     /// The timeout for that acknowledgement; less than ``requestTimeout``.

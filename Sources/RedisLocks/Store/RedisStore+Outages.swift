@@ -18,6 +18,10 @@ extension RedisStore: Reconnecting {
         }
     }
 
+    package func lookupLimit(ofRequestAt start: LeaseClock.Instant) -> LeaseClock.Instant? {
+        queue.lookups.limit(ofRequestAt: start)
+    }
+
     /// A new primary lacks replicas for a while: it refuses writes, or too few replicas confirm them.
     package func isPartOfFailover(_ failure: LockError) -> Bool {
         failure.cause == .server(code: "NOREPLICAS") || failure.cause == .unconfirmed

@@ -1,5 +1,5 @@
 public import DistributedLocks
-import NetworkSupport
+package import NetworkSupport
 
 /// Where the ZooKeeper servers are, and how to talk to them.
 public struct ZooKeeperConfiguration: Hashable, Sendable {
@@ -19,7 +19,10 @@ public struct ZooKeeperConfiguration: Hashable, Sendable {
     /// If no server answers for up to a third of it, holders keep their locks, and no work is cancelled.
     public var sessionTimeout: Duration = .seconds(30)
     /// The request timeout: a later reply counts as lost.
-    public var requestTimeout: Duration = .seconds(5)
+    public var requestTimeout: Duration = .seconds(5) {
+        didSet { explicitTimeouts.request = requestTimeout }
+    }
+    package private(set) var explicitTimeouts = ExplicitTimeouts()
     /// How long a request without a timeout waits for the first connection. After that, it waits for a reconnect
     /// without a limit.
     public var connectWait: Duration = .seconds(30)

@@ -9,8 +9,9 @@ extension ZooKeeperStore: Interruptible {
         let nodes = try nodes(of: request.claim.name)
         keeper.claimBegan()
         defer { keeper.claimEnded() }
-        let attempt = AcquireAttempt(request, now: clock.now, configuration.requestTimeout)
+        var attempt = AcquireAttempt(request, now: clock.now, configuration.requestTimeout)
         let isImpatient = request.waitLimit == .none
+        if isImpatient, !client.isConnected { try await connectOutlastingSlowLookup(&attempt) }
         switch request.claim.mode {
         case .permit(let limit):
             let plan = PermitPlan(
@@ -74,7 +75,7 @@ private struct AcquireAttempt {
     /// The instant until which the claim waits in the queue; `nil` for no limit. A request without a wait limit still
     /// queues for half the request timeout, since others may pass through the queue of a free lock; the other half is
     /// for its withdrawal.
-    let waitEnd: LeaseClock.Instant?
+    var waitEnd: LeaseClock.Instant?
     /// See ``ClaimMachine/wasBlocked``.
     var wasBlocked = false
 
@@ -209,6 +210,20 @@ extension ZooKeeperStore {
                 throw translate(error)
             }
         }
+    }
+
+    /// Connects for a request without a wait. If a DNS lookup is slow, the request gets more time.
+    private func connectOutlastingSlowLookup(_ attempt: inout AcquireAttempt) async throws {
+        do {
+            return try await translatingErrors { try await awaitConnection(for: attempt) }
+        } catch let error as LockError {
+            guard case .unreachable = error, let limit = lookups.limit(ofRequestAt: attempt.effort.start) else {
+                throw error
+            }
+            attempt.effort = attempt.effort.outlastingLookup(until: limit)
+        }
+        try await translatingErrors { try await awaitConnection(for: attempt) }
+        attempt.waitEnd = clock.now.advanced(by: configuration.requestTimeout / 2)
     }
 
     /// Throws if the service has closed, so that no retry outlasts it.

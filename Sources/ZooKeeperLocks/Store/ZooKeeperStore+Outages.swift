@@ -10,6 +10,10 @@ extension ZooKeeperStore: Reconnecting {
         try await translatingErrors { try await client.attached(effort.connectionWait(at: clock.now)) }
     }
 
+    package func lookupLimit(ofRequestAt start: LeaseClock.Instant) -> LeaseClock.Instant? {
+        lookups.limit(ofRequestAt: start)
+    }
+
     /// Servers without a leader end their connections, and refuse no request.
     package func isPartOfFailover(_ failure: LockError) -> Bool { false }
 }

@@ -32,6 +32,7 @@ public final class ZooKeeperStore: LockStore {
     let keeper: SessionKeeper
     let tasks: BackgroundTasks
     let timers: Timers
+    let lookups: NameLookups
     let logger: Logger
     /// Whether the servers can only be asked about one node at a time, as those before 3.6.
     let asksSingly = Atomic<Bool>(false)
@@ -66,6 +67,7 @@ public final class ZooKeeperStore: LockStore {
         paths = LockPaths(mapping: configuration.pathMapping, chroot: configuration.chroot)
         (tasks, shutdown) = (platform.tasks, StoreShutdown(on: platform))
         timers = Timers(clock: clock, executor: loop)
+        lookups = platform.lookups
         claims = ZooKeeperClaims(label: label, limits: configuration.limits)
         let handlers = ZooKeeperClient.Handlers(onExpired: claims.sessionEnded, onDenied: claims.failWaiters)
         client = ZooKeeperClient(configuration, on: platform, handlers: handlers)

@@ -25,6 +25,7 @@ final class FacetStore: PromptReleasing, NoteReading, Reconnecting, ServerNaming
     func status(of name: LockName) async throws -> LockStatus { try await base.status(of: name) }
     func close() async { await base.close() }
     func server(of name: LockName) -> String? { name.text }
+    func lookupLimit(ofRequestAt start: LeaseClock.Instant) -> LeaseClock.Instant? { start }
     func isPartOfFailover(_ failure: LockError) -> Bool { true }
     func awaitConnection(for name: LockName, waitLimit: WaitLimit) async throws { record("awaitConnection") }
 

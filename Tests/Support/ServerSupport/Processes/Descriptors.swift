@@ -176,6 +176,17 @@ package enum Descriptors {
         }
     }
 
+    /// A UDP socket that is bound to an address.
+    static func datagramSocket(_ port: Int, at host: String) throws -> Int32 {
+        let descriptor = Glibc.socket(AF_INET, Int32(SOCK_DGRAM.rawValue | SOCK_CLOEXEC.rawValue), 0)
+        guard descriptor >= 0 else { throw TestFailure("socket: errno \(errno)") }
+        guard withAddress(port, host, { bind(descriptor, $0, $1) }) == 0 else {
+            defer { close(descriptor) }
+            throw TestFailure("bind to \(host):\(port): errno \(errno)")
+        }
+        return descriptor
+    }
+
     private static func socket() throws -> Int32 {
         let descriptor = Glibc.socket(AF_INET, streaming, 0)
         guard descriptor >= 0 else { throw TestFailure("socket: errno \(errno)") }

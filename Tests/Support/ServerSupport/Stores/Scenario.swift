@@ -15,6 +15,7 @@ enum Scenario: String, CaseIterable, Sendable {
     case missingServer = "no server, or another kind"
     case severalAddresses = "a name with a bad or silent address"
     case severalHosts = "a URL with a bad or silent host"
+    case silentNameServer = "a silent name server"
     case rotatedPassword = "a rotated password or token"
     case refusedPassword = "a refused password or token"
     case certificates = "bad certificates"
