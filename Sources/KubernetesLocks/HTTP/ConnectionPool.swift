@@ -7,6 +7,9 @@ import Synchronization
 /// At most 16 requests are in flight, not counting watches. Further ones wait for a turn, urgent ones first, so that
 /// renewals get through a backlog. A connection is reused only with the TLS settings that it was opened with, so
 /// rotated certificates take effect with the next request.
+///
+/// An API server that stops closes its port and its idle connections, and then waits up to a minute for open watches.
+/// Nobody can renew a lease in that time. So the pool closes its watches when a new connection is refused.
 final class ConnectionPool: Sendable {
     enum Priority {
         case normal
@@ -25,6 +28,8 @@ final class ConnectionPool: Sendable {
     private struct State {
         var idle: [(connection: HTTPConnection, since: LeaseClock.Instant)] = []
         var busy: [HTTPConnection] = []
+        /// The busy connections that are for watches.
+        var watches: [HTTPConnection] = []
         /// How many requests have a turn.
         var requests = 0
         /// The requests that wait for a turn. A latch opens with `true` for a turn, or with `false` if its request
@@ -66,11 +71,12 @@ final class ConnectionPool: Sendable {
         defer {
             state.withLock { state in
                 state.busy.removeAll { $0 === connection }
+                state.watches.removeAll { $0 === connection }
                 if connection.isOpen { state.idle.append((connection, platform.clock.now)) }
             }
         }
         do {
-            if let dialer { try await connection.open(cluster.address, by: dialer, until: deadline(atMost: limit)) }
+            if let dialer { try await open(connection, by: dialer, until: deadline(atMost: limit)) }
             return try await body(connection)
         } catch let failure as ConnectionFailure {
             // The idle connections probably lead to the same server, and would fail too.
@@ -86,6 +92,41 @@ final class ConnectionPool: Sendable {
         }
         for connection in busy { connection.close() }
         closeIdle { _, _ in true }
+    }
+
+    private func open(_ connection: HTTPConnection, by dialer: any Dialer, until deadline: LeaseClock.Instant)
+        async throws
+    {
+        do {
+            try await connection.open(cluster.address, by: dialer, until: deadline)
+        } catch let failure as ConnectionFailure {
+            // Behind a load balancer or a proxy, a refusal has many forms. A timeout is none of them.
+            if platform.clock.now < deadline { closeWatches() }
+            throw failure
+        }
+    }
+
+    private func closeWatches() {
+        for watch in state.withLock({ $0.watches }) where watch.isOpen { watch.close() }
+    }
+
+    /// Opens a new connection if the last idle one has ended beside a watch. This shows at once whether the server is
+    /// stopping; with a long lease, the next request may be minutes away. Only a request makes another check due, or a
+    /// server that ends unused connections would get new ones without end.
+    private func checkServer(afterLosing lost: HTTPConnection) {
+        let isDue = state.withLock { state in
+            let idle = state.idle.map(\.connection)
+            guard !state.watches.isEmpty, idle.contains(where: { $0 === lost }) else { return false }
+            return idle.contains(where: \.hasSent) && !idle.contains(where: \.isOpen)
+        }
+        guard isDue else { return }
+        platform.tasks.start { [self, tls = lost.tls] in
+            try? await withConnection(tls: tls, .normal, until: nil) { _ in }
+        }
+    }
+
+    private func makeConnection(_ tls: ServerTLS?) -> HTTPConnection {
+        HTTPConnection(tls: tls, on: platform, timers: timers) { [weak self] in self?.checkServer(afterLosing: $0) }
     }
 
     private func deadline(atMost limit: LeaseClock.Instant?) -> LeaseClock.Instant {
@@ -105,8 +146,9 @@ final class ConnectionPool: Sendable {
             // for the TCP and TLS handshakes.
             let reserved = priority == .watch ? 1 : 0
             let idle = state.idle.count > reserved ? state.idle.removeLast().connection : nil
-            let connection = idle ?? HTTPConnection(tls: tls, on: platform, timers: timers)
+            let connection = idle ?? makeConnection(tls)
             state.busy.append(connection)
+            if priority == .watch { state.watches.append(connection) }
             return (connection, idle == nil ? state.dialer?.value : nil)
         }
     }

@@ -32,6 +32,7 @@ final class HTTPConnection: ChannelInboundHandler, Sendable {
         /// The reply so far. While it is streamed, its body holds only the unfinished line.
         var response: Response?
         var onLine: LineReader?
+        var hasSent = false
     }
 
     /// The size limit of a body, or of one line of a stream.
@@ -41,13 +42,23 @@ final class HTTPConnection: ChannelInboundHandler, Sendable {
     let tls: ServerTLS?
     private let platform: ClientPlatform
     private let timers: Timers
+    private let onLoss: @Sendable (HTTPConnection) -> Void
     private let state = Mutex(State())
 
-    init(tls: ServerTLS?, on platform: ClientPlatform, timers: Timers) {
+    /// `onLoss` is called if the server or the network ends the connection.
+    init(
+        tls: ServerTLS?,
+        on platform: ClientPlatform,
+        timers: Timers,
+        onLoss: @escaping @Sendable (HTTPConnection) -> Void
+    ) {
         (self.tls, self.platform, self.timers) = (tls, platform, timers)
+        self.onLoss = onLoss
     }
 
     var isOpen: Bool { state.withLock { $0.channel != nil } }
+    /// Whether the connection has ever carried a request.
+    var hasSent: Bool { state.withLock { $0.hasSent } }
 
     func open(_ address: HostAddress, by dialer: any Dialer, until deadline: LeaseClock.Instant) async throws {
         let timeout = platform.clock.now.duration(to: deadline)
@@ -60,7 +71,7 @@ final class HTTPConnection: ChannelInboundHandler, Sendable {
                 on: platform.dialing(by: dialer),
                 timers: timers,
                 // After `install`, the bytes go to `channelRead`, and the receiver gets only the end of the connection.
-                receiver: TransportReceiver(onBytes: { _ in }, onEnd: { self.end($0) })
+                receiver: TransportReceiver(onBytes: { _ in }, onEnd: { self.transportEnded($0) })
             )
             let bound = NIOLoopBound(opener, eventLoop: platform.executor.eventLoop)
             let isWanted = state.withLock { state in
@@ -69,7 +80,7 @@ final class HTTPConnection: ChannelInboundHandler, Sendable {
             }
             if isWanted { opener.start(opened) }
         }
-        try await wait(until: deadline)
+        try await wait(until: deadline, resolving: [.host(address)])
         if let failure = state.withLock({ $0.failure }) { throw failure }
     }
 
@@ -107,6 +118,7 @@ final class HTTPConnection: ChannelInboundHandler, Sendable {
         let channel = try state.withLock { state in
             if let failure = state.failure { throw failure }
             (state.done, state.isAwaited, state.response, state.onLine) = (Latch(), true, nil, onLine)
+            state.hasSent = true
             return state.channel
         }
         platform.executor.onLoop {
@@ -126,8 +138,11 @@ final class HTTPConnection: ChannelInboundHandler, Sendable {
         }
     }
 
-    private func wait(until deadline: LeaseClock.Instant) async throws {
-        let ticket = timers.schedule(at: deadline) { self.end(ConnectionFailure(.passing, "no answer in time")) }
+    /// `names` are those whose lookup is part of the wait.
+    private func wait(until deadline: LeaseClock.Instant, resolving names: [ServerName] = []) async throws {
+        let ticket = timers.schedule(at: deadline) { [self] in
+            end(platform.lookups.failure(of: names) ?? ConnectionFailure(.passing, "no answer in time"))
+        }
         defer { timers.cancel(ticket) }
         do { try await state.withLock { $0.done }.value() } catch {
             close()
@@ -170,6 +185,12 @@ final class HTTPConnection: ChannelInboundHandler, Sendable {
     private static let closed = ConnectionFailure(.passing, "the connection was closed")
 
     func close() { end(Self.closed) }
+
+    private func transportEnded(_ failure: ConnectionFailure) {
+        let isLoss = state.withLock { $0.failure == nil }
+        end(failure)
+        if isLoss { onLoss(self) }
+    }
 
     /// Closes the connection, and wakes the caller. Only the first failure is kept.
     private func end(_ error: any Error) {

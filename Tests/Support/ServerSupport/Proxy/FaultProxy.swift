@@ -106,6 +106,12 @@ package final class FaultProxy<Wire: ProxiedProtocol>: Sendable {
         for connection in state.withLock({ Array($0.connections.values) }) { connection.cut() }
     }
 
+    /// Cuts the present connections, but for those whose last request matches.
+    package func cut(except isKept: (Wire.Request) -> Bool) {
+        let connections = state.withLock { Array($0.connections.values) }
+        for connection in connections where connection.lastRequest.map(isKept) != true { connection.cut() }
+    }
+
     /// Refuses new connections, until ``accept()``.
     package func refuse() {
         state.withLock { state in

@@ -17,6 +17,7 @@ final class ProxyConnection<Wire: ProxiedProtocol>: Sendable {
         /// Whether a frame from the server is on its way to the client, and its request is in ``expected`` no more.
         var isPassing = false
         var isFirst = true
+        var lastRequest: Wire.Request?
         var isCut = false
         /// Whether the client hears nothing more, while its last request is on its way to the server.
         var isMute = false
@@ -51,6 +52,8 @@ final class ProxyConnection<Wire: ProxiedProtocol>: Sendable {
             leave()
         }
     }
+
+    var lastRequest: Wire.Request? { state.withLock { $0.lastRequest } }
 
     /// Ends the connection on both sides.
     ///
@@ -155,6 +158,7 @@ final class ProxyConnection<Wire: ProxiedProtocol>: Sendable {
             return state.isFirst
         }
         let request = Wire.request(frame, isFirst: isFirst, connection: number)
+        state.withLock { $0.lastRequest = request }
         guard let rule = proxy.rule(for: request) else {
             if Wire.hasReply(request) { expect(Expected(request: request)) }
             return send(frame, to: server)
