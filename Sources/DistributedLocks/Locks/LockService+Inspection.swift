@@ -17,7 +17,7 @@ extension LockService {
 
     /// The claims on the name itself, with one request.
     package func claims(on name: LockName) async throws -> LockStatus {
-        let status = try await store.status(of: name)
+        let status = try await outages.outlastingSlowLookup(name) { try await store.status(of: name) }
         keeper.storeAccepted()
         return forUsers(status)
     }

@@ -80,7 +80,7 @@ final class HTTPConnection: ChannelInboundHandler, Sendable {
             }
             if isWanted { opener.start(opened) }
         }
-        try await wait(until: deadline, resolving: [.host(address)])
+        try await wait(until: deadline, resolving: .host(address))
         if let failure = state.withLock({ $0.failure }) { throw failure }
     }
 
@@ -138,10 +138,11 @@ final class HTTPConnection: ChannelInboundHandler, Sendable {
         }
     }
 
-    /// `names` are those whose lookup is part of the wait.
-    private func wait(until deadline: LeaseClock.Instant, resolving names: [ServerName] = []) async throws {
+    /// `name` is given if its lookup is part of the wait.
+    private func wait(until deadline: LeaseClock.Instant, resolving name: ServerName? = nil) async throws {
         let ticket = timers.schedule(at: deadline) { [self] in
-            end(platform.lookups.failure(of: names) ?? ConnectionFailure(.passing, "no answer in time"))
+            let slowLookup = name.flatMap { platform.lookups.failure(of: [$0]) }
+            end(slowLookup ?? ConnectionFailure(.passing, "no answer in time"))
         }
         defer { timers.cancel(ticket) }
         do { try await state.withLock { $0.done }.value() } catch {

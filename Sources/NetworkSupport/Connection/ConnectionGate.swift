@@ -263,7 +263,9 @@ public import Synchronization
         let error = state.withLock { state in
             let late = LockError.unreachable(store: store, reason: "the password closure has not returned in time")
             if state.awaitsPassword { return late }
-            return lookupError ?? state.lastError ?? .unreachable(store: store, reason: "no connection in time")
+            // A failed round has named its slow lookups, and what the other servers have said.
+            if let lookupError, !state.hasRoundFailed { return lookupError }
+            return state.lastError ?? .unreachable(store: store, reason: "no connection in time")
         }
         guard case .unreachable(_, let reason) = error, let note else { throw error }
         throw LockError.unreachable(store: store, reason: "\(reason); \(note)")

@@ -9,8 +9,10 @@ import NIOCore
 struct LookupLog: Sendable {
     typealias Instant = LeaseClock.Instant
 
+    typealias Outcome = Result<[SocketAddress], any Error>
+
     private struct Answer: Sendable {
-        let addresses: [SocketAddress]
+        let outcome: Outcome
         let end: Instant
     }
 
@@ -30,10 +32,10 @@ struct LookupLog: Sendable {
         slowTime = min(.seconds(1), attemptTimeout / 2)
     }
 
-    /// The answer of a slow lookup that has just ended.
-    func slowAnswer(for host: HostAddress, at now: Instant) -> [SocketAddress]? {
+    /// The answer of a slow lookup that has just ended. A failure is one too: it can reveal a misspelt name.
+    func slowAnswer(for host: HostAddress, at now: Instant) -> Outcome? {
         guard let answer = slowAnswers[host], now < answer.end else { return nil }
-        return answer.addresses
+        return answer.outcome
     }
 
     /// An attempt has started a lookup, or has joined the one under way.
@@ -41,26 +43,25 @@ struct LookupLog: Sendable {
         if pending[host] == nil { pending[host] = now }
     }
 
-    /// A lookup has ended. `addresses` is `nil` if it has failed.
-    mutating func ended(_ host: HostAddress, _ addresses: [SocketAddress]?, at now: Instant) {
+    /// A lookup has ended.
+    mutating func ended(_ host: HostAddress, _ outcome: Outcome, at now: Instant) {
         guard let start = pending.removeValue(forKey: host) else { return }
         slowAnswers = slowAnswers.filter { now < $0.value.end }
         guard isSlow(since: start, at: now) else { return }
         lastSlowEnd = now
-        guard let addresses else { return }
-        slowAnswers[host] = Answer(addresses: addresses, end: now.advanced(by: Self.answerLife))
+        slowAnswers[host] = Answer(outcome: outcome, end: now.advanced(by: Self.answerLife))
     }
 
-    /// For how long the lookup of a host has been under way, if it is slow.
-    func delay(of host: HostAddress, at now: Instant) -> Duration? {
-        guard let start = pending[host], isSlow(since: start, at: now) else { return nil }
-        return start.duration(to: now)
+    /// The slow lookups under way, the oldest first.
+    func slowLookups(at now: Instant) -> [(host: HostAddress, delay: Duration)] {
+        let slow = pending.filter { isSlow(since: $0.value, at: now) }
+        return slow.map { (host: $0.key, delay: $0.value.duration(to: now)) }.sorted { $0.delay > $1.delay }
     }
 
     /// Whether a slow lookup may have delayed a request that began at `start`. One that ended just before counts too,
     /// since the attempts that it has failed may still be pausing.
     func hasDelayed(requestOf start: Instant, at now: Instant) -> Bool {
-        if pending.values.contains(where: { isSlow(since: $0, at: now) }) { return true }
+        if !slowLookups(at: now).isEmpty { return true }
         guard let lastSlowEnd else { return false }
         return start < lastSlowEnd.advanced(by: Self.answerLife)
     }

@@ -35,24 +35,24 @@ package final class NameLookups: Resolver {
     /// The addresses of a host: those of a slow lookup that has just ended, or else those of a new one.
     package func resolve(_ host: HostAddress, on eventLoop: any EventLoop) -> EventLoopFuture<[SocketAddress]> {
         let now = clock.now
-        if let addresses = log.withLock({ $0.slowAnswer(for: host, at: now) }) {
-            return eventLoop.makeSucceededFuture(addresses)
+        if let answer = log.withLock({ $0.slowAnswer(for: host, at: now) }) {
+            return eventLoop.makeCompletedFuture(answer)
         }
         log.withLock { $0.began(host, at: now) }
         return base.resolve(host, on: eventLoop).always { [self] result in
             let end = clock.now
-            log.withLock { $0.ended(host, try? result.get(), at: end) }
+            log.withLock { $0.ended(host, result, at: end) }
         }
     }
 
-    /// The reason for a missing connection to these servers, if a slow lookup of one is under way.
+    /// The reason for a missing connection to these servers, if a slow lookup is under way. That may be the lookup of
+    /// another host: the primary that the sentinels have named, or a proxy.
     package func failure(of names: [ServerName]) -> ConnectionFailure? {
         let now = clock.now
-        for case .host(let host) in names {
-            guard let delay = log.withLock({ $0.delay(of: host, at: now) }) else { continue }
-            return ConnectionFailure.slowLookup(after: delay).at("\(host)")
-        }
-        return nil
+        let slow = log.withLock { $0.slowLookups(at: now) }
+        let own = slow.first { names.contains(.host($0.host)) }
+        guard let (host, delay) = own ?? slow.first else { return nil }
+        return ConnectionFailure.slowLookup(after: delay).at("\(host)")
     }
 
     /// Until when a request without a wait, which began at `start` and has failed, goes on because of a slow lookup.

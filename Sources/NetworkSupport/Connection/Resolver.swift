@@ -38,13 +38,12 @@ package final class SystemResolver: Resolver {
             return (promise, promise.futureResult)
         }
         guard let promise else { return pending }
-        let finish: @Sendable (Result<[SocketAddress], any Error>) -> Void = { result in
-            self.pending.withLock { _ = $0.removeValue(forKey: host) }
-            promise.completeWith(result)
-        }
-        let error = BlockingThread.start(name: "Resolver") { finish(Result { try self.lookUp(host) }) }
+        // On the event loop, together with the delivery. If the thread did it, an attempt between the two would miss
+        // the answer, and start another slow lookup.
+        pending.whenComplete { _ in self.pending.withLock { _ = $0.removeValue(forKey: host) } }
+        let error = BlockingThread.start(name: "Resolver") { promise.completeWith(Result { try self.lookUp(host) }) }
         if error != 0 {
-            finish(.failure(ConnectionFailure(.passing, "cannot resolve the name: the system has no thread left")))
+            promise.fail(ConnectionFailure(.passing, "cannot resolve the name: the system has no thread left"))
         }
         return pending
     }

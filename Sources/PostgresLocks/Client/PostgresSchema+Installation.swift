@@ -28,7 +28,7 @@ extension PostgresSchema {
         let store = configuration.label
         do {
             let platform = try ClientPlatform(for: configuration, .continuous, .system, logger)
-            return try await AdminConnection.with(configuration, on: platform) { server in
+            return try await AdminConnection.with(configuration, on: platform, outlastsSlowLookup: true) { server in
                 let before = try await server.schemaVersion()
                 try await server.install(
                     for: .command,

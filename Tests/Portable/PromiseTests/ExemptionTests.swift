@@ -1,6 +1,8 @@
 import DistributedLocks
 import DistributedLocksTesting
+import KubernetesLocks
 import Logging
+import PostgresLocks
 import RedisLocks
 import Testing
 import ZooKeeperLocks
@@ -11,6 +13,23 @@ import ZooKeeperLocks
         #expect(
             ZooKeeperLimits().frameLength >= 4 << 20 && ZooKeeperLimits(frameLength: 4 << 20).frameLength == 4 << 20
         )
+    }
+
+    @Test func `Timeouts can be set, and a configuration with the default ones equals a new one`() throws {
+        func check<Configuration: Hashable>(_ usual: Configuration, _ path: WritableKeyPath<Configuration, Duration>) {
+            var configuration = usual
+            configuration[keyPath: path] *= 2
+            #expect(configuration != usual && configuration[keyPath: path] == .seconds(10))
+            configuration[keyPath: path] = .seconds(5)
+            #expect(Set([configuration, usual]).count == 1)
+        }
+        let postgres = try PostgresConfiguration(url: "postgres://user@db/locks")
+        check(postgres, \.requestTimeout)
+        check(postgres, \.connectTimeout)
+        check(RedisConfiguration(), \.requestTimeout)
+        check(RedisConfiguration(), \.connectTimeout)
+        check(ZooKeeperConfiguration(), \.requestTimeout)
+        check(KubernetesConfiguration(), \.requestTimeout)
     }
 
     @Test func `A memory store has the system's wall clock, or the given one`() async throws {

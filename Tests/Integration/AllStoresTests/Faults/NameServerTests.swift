@@ -12,50 +12,58 @@ import Testing
         try await store.withServer { target in
             try await FaultProxy<ProxiedBytes>.with(ports: [target.port]) { proxy in
                 try await NameServers.with { servers in
-                    let named = ClientOptions(hosts: "localhost:\(target.port)")
+                    let direct = try target.tool(.patient)
+                    let revoked = try await direct.hold("other")
                     let proxied = try target.tool(ClientOptions(hosts: "localhost:\(proxy.port)"))
-                    let revoked = try await target.tool(.patient).hold("other")
                     let holder = try servers.start("run held -- sh -c 'echo began; read line'", of: proxied)
-                    let tool = try target.tool(named)
-                    let requests = try Self.requestsWithoutWait.map { try servers.start($0, of: tool) }
+                    let tool = try target.tool(ClientOptions(hosts: "localhost:\(target.port)"))
+                    let expected = Self.requestsWithoutWait + (store == .postgres ? [("schema --apply", 0)] : [])
+                    let requests = try expected.map { try servers.start($0.arguments, of: tool) }
 
-                    var impatient = named
-                    impatient.requestTimeout = .seconds(3)
-                    let explicit = try servers.start("run --no-wait explicit -- true", of: target.tool(impatient))
-                    let waiter = try servers.start("run --wait 3s waiter -- true", of: tool)
-                    for process in [explicit, waiter] {
-                        let finished = try await process.finished()
-                        #expect(finished.exitCode == 69)
-                        #expect(finished.errors.contains("the DNS lookup took longer than"), "\(finished.errors)")
-                    }
-
+                    async let timeouts: Void = expectExplicitTimeouts(on: target, servers)
                     try await holder.waitForOutput("began")
                     try await expectReconnect(of: holder, through: proxy)
-                    for (request, process) in zip(Self.requestsWithoutWait, requests) {
+                    for ((arguments, exitCode), process) in zip(expected, requests) {
                         let finished = try await process.finished()
-                        #expect(finished.exitCode == 0, "\(request): \(finished.errors)")
+                        #expect(finished.exitCode == exitCode, "\(arguments): \(finished.errors)")
                     }
+                    try await timeouts
                     #expect(try await revoked.finished().exitCode == 80)
-                    #expect(try await target.tool(.patient).status("held").holders.isEmpty)
+                    #expect(try await direct.status("held").holders.isEmpty)
                 }
             }
         }
     }
 
-    private static let requestsWithoutWait = [
-        "run --no-wait try -- true", "run --no-wait --one-of a,b pool -- true", "status idle", "list",
-        "release --force other",
+    private static let requestsWithoutWait: [(arguments: String, exitCode: Int32)] = [
+        ("run --no-wait try -- true", 0), ("run --no-wait --one-of a,b pool -- true", 0), ("status idle", 0),
+        ("status --held-here idle", 1), ("list", 0), ("release --force other", 0),
     ]
 
-    /// Cuts the holder's connections. Its release needs a new one, and fails if the lock has been lost by then.
+    /// The answer comes after 12 s here: long after these timeouts, but soon enough for a default try.
+    private func expectExplicitTimeouts(on target: any ServerUnderTest, _ servers: NameServers) async throws {
+        let usual = ClientOptions(hosts: "localhost:\(target.port)")
+        let explicit = ClientOptions(hosts: usual.hosts, requestTimeout: .seconds(5))
+        let processes = [
+            try servers.start("run --no-wait explicit -- true", of: target.tool(explicit), delay: 12),
+            try servers.start("run --wait 5s waiter -- true", of: target.tool(usual), delay: 12),
+        ]
+        for process in processes {
+            let finished = try await process.finished()
+            #expect(finished.exitCode == 69)
+            #expect(finished.errors.contains("the DNS lookup took longer than"), "\(finished.errors)")
+        }
+    }
+
+    /// Cuts the holder's connections. Its command must run until it has a new one; under `--soak`, for a whole lease.
     private func expectReconnect(of holder: RunningProcess, through proxy: FaultProxy<ProxiedBytes>) async throws {
         let before = proxy.acceptedCount
         proxy.cut()
+        try await waitUntil("a new connection", details: { holder.errors }) { proxy.acceptedCount > before }
+        try await Task.sleep(for: sized(.zero, soak: .seconds(30)))
         holder.send()
         let finished = try await holder.finished()
         #expect(finished.exitCode == 0, "\(finished.errors)")
-        #expect(!finished.errors.contains("may stay locked"), "\(finished.errors)")
-        #expect(proxy.acceptedCount > before)
     }
 
     /// Both need two lookups in a row: one for the URL's host, and one for the host that this names.

@@ -69,11 +69,13 @@ import Testing
         #expect(try await scene.resolve(to: "10.0.0.2") == "10.0.0.2")
     }
 
-    @Test func `Neither a quick answer nor a slow failure is kept`() async throws {
+    @Test func `A quick answer is not kept, and a slow failure is`() async throws {
         let scene = Scene()
         try await scene.resolve(to: "10.0.0.1", after: .milliseconds(999))
         #expect(scene.timeout == nil)
         #expect(try await scene.resolve(to: nil, after: .seconds(5)) == nil)
+        #expect(try await scene.resolve(to: "10.0.0.2") == nil)
+        scene.time.jump(by: .seconds(2))
         #expect(try await scene.resolve(to: "10.0.0.2") == "10.0.0.2")
     }
 
@@ -95,9 +97,11 @@ import Testing
         #expect(
             scene.failure(of: "db") == ConnectionFailure(.passing, "the DNS lookup took longer than 4 s").at("db:7")
         )
-        #expect(scene.failure(of: "other") == nil)
         #expect(scene.timeout == .seconds(15))
+        _ = scene.begin("other")
+        #expect(scene.failure(of: "other")?.address == "db:7")
         scene.time.jump(by: .seconds(11))
+        #expect(scene.failure(of: "other")?.address == "other:7")
         #expect(scene.timeout == nil)
     }
 

@@ -26,6 +26,27 @@ import Testing
         #expect(SystemResolver.failure(EAI_NONAME).reason.contains("unknown host"))
     }
 
+    @Test func `A look-up can be joined until the event loop has delivered its answer`() async throws {
+        let eventLoop = MultiThreadedEventLoopGroup.singleton.any()
+        let hasAnswered = DispatchSemaphore(value: 0)
+        let resolver = SystemResolver { _ in
+            hasAnswered.signal()
+            return []
+        }
+        let host = HostAddress(host: "db.test", port: 7)
+        let (first, second) = try await eventLoop.submit {
+            let first = resolver.resolve(host, on: eventLoop)
+            // The loop is busy while the thread ends.
+            hasAnswered.wait()
+            usleep(50_000)
+            return (first, resolver.resolve(host, on: eventLoop))
+        }.get()
+        #expect(first === second)
+        _ = try await first.get()
+        let third = try await eventLoop.submit { resolver.resolve(host, on: eventLoop) }.get()
+        #expect(third !== first)
+    }
+
     @Test(.timeLimit(.minutes(10))) func `Look-ups that hang delay no other`() async throws {
         let eventLoop = MultiThreadedEventLoopGroup.singleton.any()
         let gate = DispatchSemaphore(value: 0)

@@ -40,11 +40,13 @@ final class NameServers: Sendable {
         close(sockets.answering)
     }
 
-    /// Starts a `dlock` that asks these servers for every name, also for `localhost`.
-    func start(_ arguments: String, of tool: CommandLineTool) throws -> RunningProcess {
+    /// Starts a `dlock` that asks these servers for every name, also for `localhost`. `delay` replaces glibc's 5 s.
+    func start(_ arguments: String, of tool: CommandLineTool, delay seconds: Int? = nil) throws -> RunningProcess {
         let mounts = ["resolv.conf", "nsswitch.conf"].map { "mount --bind \(scratch.path($0)) /etc/\($0)" }
         let script = (mounts + ["exec dlock \(arguments)"]).joined(separator: " && ")
-        return try tool.startShell("exec unshare --mount sh -c \"$SCRIPT\"", environment: ["SCRIPT": script])
+        let options = seconds.map { "timeout:\($0)" } ?? ""
+        let environment = ["SCRIPT": script, "RES_OPTIONS": options]
+        return try tool.startShell("exec unshare --mount sh -c \"$SCRIPT\"", environment: environment)
     }
 
     private func serve() {
