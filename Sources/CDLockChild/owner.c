@@ -57,7 +57,7 @@ static enum owner_event await_event(struct dlock_owner owner, short input_events
     if (watched[1].revents != 0 || (needs_polling(owner) && is_gone(owner))) {
         return OWNER_DIED;
     }
-    if ((watched[0].revents & (POLLHUP | POLLERR)) != 0) {
+    if ((watched[0].revents & (POLLHUP | POLLERR | POLLNVAL)) != 0) {
         return INPUT_CLOSED;
     }
     return watched[0].revents != 0 ? INPUT_CHANGED : NO_EVENT;
