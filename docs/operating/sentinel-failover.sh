@@ -5,11 +5,15 @@
 #     sentinel-failover.sh NAME SENTINEL-HOST [SENTINEL-PORT]
 #
 # It needs redis-cli 6.2 or later. REDISCLI_AUTH has the password of the servers, and SENTINEL_PASSWORD that of the
-# sentinels if it differs. Add other options, such as those for TLS, to the functions `server` and `sentinel`.
+# sentinels if it differs. Put other options, such as those for TLS, into `server_options` and `sentinel_options`.
 # shellcheck disable=SC2317 # `ask` and `within` call functions by name.
 
 # There is no `set -e`, since no error may end the script while the primary is paused.
 set -u
+
+# Further options of redis-cli, for example '--tls --cacert /etc/ssl/ca.pem'.
+server_options=''
+sentinel_options=''
 
 name=${1:?the name of the primary is missing}
 first_sentinel=${2:?the host of a sentinel is missing}:${3:-26379}
@@ -24,18 +28,20 @@ leader=
 problem=
 
 # Each of these sends a command to HOST:PORT.
-server() { cli "$@"; }
+server() { cli "$server_options" "$@"; }
 sentinel() (
     unset REDISCLI_AUTH
     [ -z "$sentinel_password" ] || export REDISCLI_AUTH="$sentinel_password"
-    cli "$@"
+    cli "$sentinel_options" "$@"
 )
 
 # The timeout keeps a frozen process from prolonging the pause. It sends ALRM, since the script may ignore TERM.
 cli() (
-    address=$1
-    shift
-    set -- redis-cli -e --raw -h "${address%:*}" -p "${address##*:}" "$@"
+    options=$1
+    address=$2
+    shift 2
+    # shellcheck disable=SC2086 # The options are several words.
+    set -- redis-cli $options -e --raw -h "${address%:*}" -p "${address##*:}" "$@"
     if command -v timeout >/dev/null; then set -- timeout -s ALRM 10 "$@"; fi
     exec "$@"
 )
@@ -188,7 +194,7 @@ end_pause() {
 
 # Every path after step 1 ends here. The argument says what has gone wrong if there is no new primary.
 finish() {
-    trap '' HUP INT PIPE TERM
+    trap '' HUP INT PIPE QUIT TERM
     advice="If the sentinels name another primary, send REPLICAOF HOST PORT to $old at once."
     within 600 end_pause "Waiting to end the pause of $old." || fail "The pause has expired. $problem $advice"
     [ -n "$new" ] || refuse "$1"
@@ -198,7 +204,7 @@ finish() {
     exit 0
 }
 
-# 0. Check all sentinels and replicas, while the primary still takes writes.
+# 0. Check all sentinels, and that all replicas are connected, while the primary still takes writes.
 trap 'refuse "Interrupted."' HUP INT TERM
 if ! ask sentinel "$first_sentinel" SENTINEL MASTER "$name"; then
     # The sentinels may share the password of the servers.
@@ -218,8 +224,9 @@ within 45 sentinels_are_ready "Waiting to begin." || refuse "$problem"
 within 3 replicas_are_connected "Waiting to begin." || refuse "$problem"
 
 # 1. Stop all writes. The pause must outlast the failover.
-trap 'finish "Interrupted."' HUP INT TERM
-trap '' PIPE
+trap 'finish "Interrupted."' HUP INT QUIT TERM
+# Ctrl-Z would stop the script, and leave the primary paused.
+trap '' PIPE TSTP
 if ! ask server "$old" CLIENT PAUSE 600000 WRITE; then
     case $reply in
         ERR* | NOPERM*) refuse "$problem" ;;
@@ -231,7 +238,7 @@ fi
 within 3 replicas_have_caught_up "Waiting with $old paused." || finish "$problem"
 
 # 3. Promote a replica. That cannot be taken back, so no signal may keep the script from step 4.
-trap '' HUP INT TERM
+trap '' HUP INT QUIT TERM
 leader=$first_sentinel
 ask sentinel "$leader" SENTINEL FAILOVER "$name" || finish "$problem"
 
