@@ -98,11 +98,11 @@ static void send_signal(const struct target *target, int signal_number) {
     dlock_worker_signal(target->proc, worker, signal_number);
 }
 
-/// The signal that asks a process to end. A caller of `dlock hold` counts as a shell, whatever its name. Other programs
-/// keep their grace period even if they ignore TERM, as workers do whose parent ends them in order.
+/// The signal that asks a process to end. A caller of `dlock hold` counts as a shell, whatever its name, until its
+/// `exec`. Other programs keep their grace period even if they ignore TERM, as workers do whose parent ends them in order.
 static int asking_signal(const struct target *target) {
     const struct process_view *view = &target->view;
-    bool is_shell = dlock_sharers_has_caller(target->sharers, view) || dlock_shell_has_known_name(view->pid);
+    bool is_shell = dlock_sharers_has_unchanged_caller(target->sharers, view) || dlock_shell_has_known_name(view->pid);
     return is_shell ? dlock_shell_signal(view) : SIGTERM;
 }
 
@@ -135,8 +135,9 @@ static void halt(const struct target *target) {
     send_signal(target, target->has_parent_in_work ? SIGSTOP : SIGKILL);
 }
 
+/// Not in a batch: the order no longer matters, and nothing may lose this signal.
 static void kill_worker(const struct target *target) {
-    send_signal(target, SIGKILL);
+    dlock_worker_signal(target->proc, &target->record->workers[target->index], SIGKILL);
 }
 
 /// Records the work and the loss. Returns `false` if the loss was recorded before.

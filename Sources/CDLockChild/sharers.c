@@ -7,6 +7,7 @@
 #include <fcntl.h>
 #include <signal.h>
 #include <stddef.h>
+#include <string.h>
 #include <unistd.h>
 
 #include "numbers.h"
@@ -61,14 +62,20 @@ bool dlock_sharers_find_script(int proc, struct sharers *sharers) {
     return child.pid != 1;
 }
 
-bool dlock_sharers_has_caller(const struct sharers *sharers, const struct process_view *view) {
+/// The view that a process had when the hold began, if it is a caller; else NULL.
+static const struct process_view *find_caller(const struct sharers *sharers, const struct process_view *view) {
     for (int i = 0; i < sharers->caller_count; i++) {
         const struct process_view *caller = &sharers->callers[i];
         if (caller->pid == view->pid && caller->start == view->start) {
-            return true;
+            return caller;
         }
     }
-    return false;
+    return NULL;
+}
+
+bool dlock_sharers_has_unchanged_caller(const struct sharers *sharers, const struct process_view *view) {
+    const struct process_view *caller = find_caller(sharers, view);
+    return caller != NULL && strcmp(caller->name, view->name) == 0;
 }
 
 /// The state of one pass over /proc.
@@ -94,7 +101,7 @@ static bool may_share(const struct sharers *sharers, const struct process_view *
     if (shares(sharers, view)) {
         return true;
     }
-    return dlock_sharers_has_caller(sharers, view) && dlock_process_hides_descriptors(view->pid);
+    return find_caller(sharers, view) != NULL && dlock_process_hides_descriptors(view->pid);
 }
 
 /// Records a process if it is a sharer or a child of recorded work. The keeper of any hold is left out, since it has a

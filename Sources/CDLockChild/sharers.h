@@ -41,8 +41,8 @@ struct sharers {
 /// the script's descriptor. Returns whether the keeper could end the script on a loss.
 bool dlock_sharers_find_script(int proc, struct sharers *sharers);
 
-/// Whether a process is one of the `callers`.
-bool dlock_sharers_has_caller(const struct sharers *sharers, const struct process_view *view);
+/// Whether a process is one of the `callers`, and has not replaced its program by `exec` since.
+bool dlock_sharers_has_unchanged_caller(const struct sharers *sharers, const struct process_view *view);
 
 /// Scans /proc once, and adds the running work to the record, parents before their children. Returns whether it has
 /// added a process; another scan may then find more.

@@ -25,6 +25,6 @@ int dlock_shell_signal(const struct process_view *shell) {
     if (!dlock_signal_state_ignores(shell->pid, SIGTERM) && !may_drop_term(shell)) {
         return SIGTERM;
     }
-    // A shell that ignores both signals cannot clean up, and would use the grace period only for further steps.
+    // No signal tells a shell that ignores both of the loss, so it would use the grace period for further steps.
     return dlock_signal_state_ignores(shell->pid, SIGHUP) ? SIGKILL : SIGHUP;
 }

@@ -4,7 +4,10 @@
 
 #include "signal_batch.h"
 
+#include <sys/stat.h>
+
 #include "descriptors.h"
+#include "numbers.h"
 
 // A reader of a pipe can name a process and a signal, which the kernel sends when data arrives (`O_ASYNC`). So a single
 // write to a pipe with many such readers sends many signals.
@@ -30,8 +33,21 @@ static bool set_receiver(int reader, pid_t pid, int signal_number) {
 #endif
 }
 
+/// The kernel silently drops such a signal unless it comes from the same user, or from the host's root, who owns /proc.
+/// The root of a user namespace does not count, although it may use kill(2).
+static bool can_reach(int proc, pid_t pid) {
+    struct stat status;
+    if (geteuid() == 0 && fstat(proc, &status) == 0 && status.st_uid == 0) {
+        return true;
+    }
+    return stat(dlock_process_path(pid, "").text, &status) == 0 && status.st_uid == geteuid();
+}
+
 bool dlock_signal_batch_add(struct signal_batch *batch, int proc, struct worker *worker, int signal_number) {
     if (batch->trigger.reading < 0 || batch->count == most_batched_signals) {
+        return false;
+    }
+    if (!can_reach(proc, atomic_load(&worker->pid))) {
         return false;
     }
     int reader = dlock_descriptor_reopen(batch->trigger.reading, O_RDONLY | O_NONBLOCK);

@@ -6,8 +6,8 @@
 #include "pipes.h"
 #include "record.h"
 
-// Sends signals to several processes in one system call, so that none of them can react before all have got theirs.
-// With a kill(2) for each, the first process may run to its end before the sender is scheduled again.
+// Sends signals to several processes in one system call, so that only microseconds lie between them. With a
+// kill(2) for each, the first process may run to its end before the sender is scheduled again.
 //
 // All functions are async-signal-safe. They need Linux; elsewhere no batch can be opened.
 
@@ -24,7 +24,8 @@ struct signal_batch {
 bool dlock_signal_batch_open(struct signal_batch *batch);
 
 /// Adds a signal for the process of an entry. It is dropped if the process has ended. Returns `false` if the batch is
-/// full or has been sent, or if no descriptor is left. `proc` is a descriptor of /proc.
+/// full or has been sent, if no descriptor is left, or if the signal would not reach that process. `proc` is a
+/// descriptor of /proc.
 bool dlock_signal_batch_add(struct signal_batch *batch, int proc, struct worker *worker, int signal_number);
 
 /// Sends the signals in their order, and closes the batch. A further call does nothing.

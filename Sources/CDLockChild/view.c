@@ -36,6 +36,8 @@ static enum liveness parse(const char *text, struct process_view *view) {
         return CANNOT_SEE;
     }
     size_t length = (size_t)(rest - name - 1);
+    memset(view->name, 0, sizeof view->name);
+    memcpy(view->name, name + 1, length < sizeof view->name ? length : sizeof view->name - 1);
     view->is_guard = is_named(name + 1, length, GUARD_NAME);
     view->is_keeper = is_named(name + 1, length, KEEPER_NAME);
     view->pid = (pid_t)strtol(text, NULL, 10);

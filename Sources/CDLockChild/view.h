@@ -26,6 +26,8 @@ struct process_view {
     pid_t session;
     /// The start time, in clock ticks since boot. Distinguishes the process from a later one with the same pid.
     uint64_t start;
+    /// The name of the process, which `exec` replaces.
+    char name[16];
     /// Whether the process is named ``GUARD_NAME``.
     bool is_guard;
     /// Whether the process is named ``KEEPER_NAME``.

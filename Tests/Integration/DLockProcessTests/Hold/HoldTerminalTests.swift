@@ -122,6 +122,25 @@ struct HoldTerminalTests {
         try await HoldScene.play(Self.losing + scene)
     }
 
+    /// Like `sudo`, this program looks like a shell with job control. HUP would skip its cleanup.
+    @Test func `A program that has replaced the script gets TERM`() async throws {
+        let scene = #"""
+            cat >program <<END
+            import signal, time
+            for name in "HUP", "TERM", "TSTP":
+                signal.signal(getattr(signal, "SIG" + name), lambda number, frame: exit(number))
+            signal.signal(signal.SIGTTOU, signal.SIG_IGN)
+            open("working", "w").close()
+            time.sleep(900)
+            END
+            echo 'exec 9>>handle; dlock hold --fd 9 --hold-at-most 10s --kill-after 5s x; exec python3 program' >job
+            open_prompt
+            enter 'sh job; exit'
+            exits 15 wait $terminal
+            """#
+        try await HoldScene.play(scene)
+    }
+
     /// The limit leaves more time for the trap than a forced release does.
     @Test(arguments: HoldScene.shells)
     func `A prompt can clean up in a trap`(shell: String) async throws {

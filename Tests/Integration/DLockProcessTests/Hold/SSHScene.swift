@@ -29,6 +29,10 @@ enum SSHScene {
         echo "PATH='$PATH'" >.profile
         : >.zshrc
 
+        # sshd records each login in these folders.
+        for records in /var/log /var/lib/wtmpdb /var/lib/lastlog; do
+            [ ! -d $records ] || mount -t tmpfs none $records
+        done
         # sshd needs this empty folder, which its service would create.
         mount -t tmpfs -o mode=755 none /run
         mkdir -m 755 /run/sshd
