@@ -49,8 +49,8 @@ def integration(*folders: str) -> tuple[str, ...]:
 CONCURRENT = tuple(
     f"Portable/{folder}" for folder in ("DistributedLocksTests/Examples", "FileLocksTests", "LockStoresTests", "NetworkSupportTests")
 )
-IN_NO_PART = ("Support", *integration("AllStoresTests/Soak"))
-"""The one test of the first is for `swift test`; scripts/versions and scripts/chaos run the second."""
+IN_NO_PART = ("Support", *integration("AllStoresTests/Soak", "RedisServerTests/Soak"))
+"""The one test of the first is for `swift test`; scripts/versions, scripts/chaos and `scripts/test --soak` run the others."""
 
 IS_SOAK = "DLOCK_SOAK" in os.environ
 SILENCE_LIMIT = 86_400 if IS_SOAK else 900

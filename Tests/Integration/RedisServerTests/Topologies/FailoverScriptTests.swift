@@ -6,11 +6,10 @@ import Testing
 
 /// Checks docs/operating/sentinel-failover.sh when something is wrong. `MaintenanceTests` runs it under load.
 @Suite struct FailoverScriptTests {
-    private static let isSoak = sized(false, soak: true)
-    private static let incomplete = "The sentinel has not completed the failover."
+    static let incomplete = "The sentinel has not completed the failover."
 
     /// A pause would outlast the wait for this reply.
-    private func expectWrites(on primary: TestRedisServer) async throws {
+    func expectWrites(on primary: TestRedisServer) async throws {
         try await primary.must("SET", "written", "1")
     }
 
@@ -24,7 +23,7 @@ import Testing
     }
 
     /// Starts a failover that stays in progress, since the replicas refuse their promotion.
-    private func startStalledFailover(_ group: TestSentinels) async throws -> FailoverScript {
+    func startStalledFailover(_ group: TestSentinels) async throws -> FailoverScript {
         try await group.sentinels[0].must("SENTINEL", "SET", TestSentinels.name, "failover-timeout", "600000")
         for replica in group.servers.dropFirst() { try await forbidRoleChanges(on: replica) }
         return try await FailoverScript.held(group, after: "SENTINEL FAILOVER")
@@ -129,20 +128,6 @@ import Testing
         }
     }
 
-    @Test(.enabled(if: isSoak, "waits for the script's timeouts"))
-    func `The pause lasts while the sentinel is frozen during the failover`() async throws {
-        try await TestSentinels.with { group in
-            let script = try await startStalledFailover(group)
-            try await group.sentinels[0].pause()
-            script.resume()
-            try await script.waitUntilItSays("(no answer). That sentinel may still promote a replica.")
-            #expect(!script.hasSent("CLIENT UNPAUSE"))
-            try await group.sentinels[0].kill()
-            try await script.expectFailure(saying: Self.incomplete)
-            try await expectWrites(on: group.servers[0])
-        }
-    }
-
     @Test func `The pause lasts until an old primary that refuses REPLICAOF has been demoted`() async throws {
         try await TestSentinels.with { group in
             let former = group.servers[0]
@@ -195,22 +180,6 @@ import Testing
             }
             let script = try await FailoverScript.failOver(group, variables: [servers, sentinels])
             #expect(!script.hasSent("s3cret") && !script.hasSent("0ther"))
-        }
-    }
-
-    /// After these pauses a sentinel may have taken the former primary for a stray one for over 8 s.
-    @Test(.enabled(if: isSoak, "waits for the sentinels' stock periods"), arguments: [8_300, 8_700, 9_100])
-    func `No sentinel undoes a second failover`(afterMilliseconds pause: Int) async throws {
-        try await TestSentinels.with { group in
-            try await group.servers[0].must("CONFIG", "SET", "replica-priority", "1")
-            try await FailoverScript.failOver(group)
-            try await Task.sleep(for: .milliseconds(pause))
-            let earlier = group.sentinels.map(\.log.count)
-            try await FailoverScript.failOver(group)
-            let undoing = "+convert-to-slave slave \(group.servers[0].address)"
-            for (sentinel, count) in zip(group.sentinels, earlier) {
-                #expect(!sentinel.log.dropFirst(count).contains(undoing), "\(sentinel.log)")
-            }
         }
     }
 }
