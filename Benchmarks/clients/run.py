@@ -25,6 +25,7 @@ from .referee import Hold, Verdict, judge
 
 PROCESSES = 16
 WORK_MS = (0, 2)
+HELD_LOCKS = 5_000
 TITLES = {
     "dlock": "**dlock**, Python",
     "renewing": "python-redis-lock, renewing",
@@ -76,9 +77,15 @@ class Bench(NamedTuple):
                 results[client].append(measure(client))
         return results
 
-    def uncontended(self, scenario: str, client: str) -> float:
+    def cycle(self, client: str) -> dict[str, float]:
         with ExitStack() as stack:
-            worker = self.start(stack, scenario, client, self.warm_up, self.seconds)
+            worker = self.start(stack, "cycle", client, self.warm_up, self.seconds, self.server.process.pid)
+            figures: dict[str, float] = json.loads(output_of(worker, self.timeout))
+            return figures
+
+    def parallel(self, client: str) -> float:
+        with ExitStack() as stack:
+            worker = self.start(stack, "parallel", client, self.warm_up, self.seconds)
             return float(output_of(worker, self.timeout))
 
     def contended(self, work_ms: int, client: str) -> Verdict:
@@ -113,10 +120,13 @@ def compare(figures: dict[str, list[float]], client: str, peer: str) -> list[str
 
 
 def print_cycle(bench: Bench) -> None:
-    times = bench.in_turn(["dlock", "renewing", "expiring"], partial(bench.uncontended, "cycle"))
-    print_header("A free lock", ["client"], ["cycle p50, µs", "relative time"])
-    for client in times:
-        print_row([TITLES[client], *compare(times, client, "renewing")])
+    results = bench.in_turn(["dlock", "renewing", "expiring"], bench.cycle)
+    times = {client: [one["p50_us"] for one in rounds] for client, rounds in results.items()}
+    cpu_times = {client: [one["cpu_us"] for one in rounds] for client, rounds in results.items()}
+    columns = ["cycle p50, µs", "relative time", "CPU time of all processes, µs", "relative CPU time"]
+    print_header("A free lock", ["client"], columns)
+    for client in results:
+        print_row([TITLES[client], *compare(times, client, "renewing"), *compare(cpu_times, client, "renewing")])
 
 
 def fairness(verdicts: list[Verdict]) -> list[str]:
@@ -139,7 +149,7 @@ def print_handoff(bench: Bench) -> None:
 
 
 def print_parallel(bench: Bench) -> None:
-    rates = bench.in_turn(["dlock", "asyncio"], partial(bench.uncontended, "parallel"))
+    rates = bench.in_turn(["dlock", "asyncio"], bench.parallel)
     print_header("64 names from asyncio", ["client"], ["locks per second", "relative rate"])
     for client in rates:
         print_row([TITLES[client], *compare(rates, client, "asyncio")])
@@ -160,7 +170,7 @@ def print_javascript(bench: Bench) -> None:
             print_row([title, figure, of_script, of_pipe])
 
 
-def print_memory(bench: Bench) -> None:
+def print_memory_after_locks(bench: Bench) -> None:
     # The sample in the middle tells a steady leak from one step.
     totals = [bench.locks // 10, bench.locks // 2, bench.locks]
     with ExitStack() as stack:
@@ -169,6 +179,19 @@ def print_memory(bench: Bench) -> None:
     print_header("Memory of `dlock serve`", [], ["after locks", "resident, KiB", "of that anonymous, KiB"])
     for total, sample in zip(totals, samples, strict=True):
         print_row(f"{figure:,}" for figure in (total, sample["Rss"], sample["Anonymous"]))
+
+
+def print_memory_of_held_locks(bench: Bench) -> None:
+    with ExitStack() as stack:
+        worker = bench.start(stack, "held", "dlock", HELD_LOCKS)
+        growth = float(output_of(worker, bench.timeout))
+    print_header("Memory of held locks in `dlock serve`", [], ["held locks", "anonymous for each lock, KiB"])
+    print_row([f"{HELD_LOCKS:,}", f"{growth:.1f}"])
+
+
+def print_memory(bench: Bench) -> None:
+    print_memory_after_locks(bench)
+    print_memory_of_held_locks(bench)
 
 
 PARTS = {

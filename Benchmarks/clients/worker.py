@@ -1,9 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
 """One Python process under measurement. It prints its result as JSON.
 
-    worker.py cycle|parallel LIBRARY URL DLOCK WARM_UP_SECONDS SECONDS
+    worker.py cycle LIBRARY URL DLOCK WARM_UP_SECONDS SECONDS REDIS_PID
+    worker.py parallel LIBRARY URL DLOCK WARM_UP_SECONDS SECONDS
     worker.py handoff LIBRARY URL DLOCK WORK_SECONDS
     worker.py memory dlock URL DLOCK LOCKS...
+    worker.py held dlock URL DLOCK LOCKS
 
 LIBRARY is dlock, renewing or expiring (python-redis-lock), or asyncio (redis-py).
 """
@@ -24,6 +26,8 @@ import redis  # type: ignore[import-not-found, unused-ignore]
 import redis.asyncio  # type: ignore[import-not-found, unused-ignore]
 import redis_lock  # type: ignore[import-not-found]
 from distributed_locks import Locks  # type: ignore[import-not-found, unused-ignore]
+
+from Benchmarks.usage import children, cpu
 
 # dlock's default.
 LEASE_SECONDS = 30
@@ -56,10 +60,14 @@ def time_cycles(lock: LockFactory, seconds: float) -> list[float]:
     return times
 
 
-def cycle(lock: LockFactory, warm_up: float, seconds: float) -> float:
-    """The median time of an acquire and release, in µs."""
+def cycle(lock: LockFactory, warm_up: float, seconds: float, redis_pid: int) -> dict[str, float]:
+    """The median time of an acquire and release, and its mean CPU time in this process, its children and Redis."""
     time_cycles(lock, warm_up)
-    return median(time_cycles(lock, seconds)) * 1e6
+    pids = [os.getpid(), redis_pid]
+    before = cpu(pids)
+    times = time_cycles(lock, seconds)
+    used = cpu(pids) - before
+    return {"p50_us": median(times) * 1e6, "cpu_us": used / len(times) * 1e6}
 
 
 def handoff(lock: LockFactory, work: float) -> list[tuple[float, float, float]]:
@@ -105,34 +113,51 @@ async def parallel(lock: LockFactory, warm_up: float, seconds: float) -> float:
     return await rate(lock, seconds)
 
 
-def only_child() -> str:
-    (child,) = [pid for file in Path("/proc/self/task").glob("*/children") for pid in file.read_text().split()]
-    return child
+def memory_of(pid: int) -> dict[str, int]:
+    """The sizes in KiB. Fails if the process has ended, so that a replaced `dlock serve` is noticed."""
+    fields = re.findall(r"(\w+): +(\d+) kB", Path(f"/proc/{pid}/smaps_rollup").read_text())
+    return {name: int(size) for name, size in fields}
 
 
 async def memory(lock: LockFactory, totals: list[int]) -> list[dict[str, int]]:
     """The memory of `dlock serve` in KiB, after each total. All names differ, so that a leak for each name shows too."""
     async with lock("warm"):
-        # If the child is replaced, reading this fails.
-        file = Path("/proc", only_child(), "smaps_rollup")
+        (serve,) = children(os.getpid())
     samples = []
     done = 0
     for total in totals:
         names = (f"orders/{number:09}" for number in range(done, total))
         await asyncio.gather(*(lock_each(lock, names) for _ in range(TASKS)))
-        fields = re.findall(r"(\w+): +(\d+) kB", file.read_text())
-        samples.append({name: int(size) for name, size in fields})
+        samples.append(memory_of(serve))
         done = total
     return samples
 
 
+def held(lock: LockFactory, count: int) -> float:
+    """The growth of the anonymous memory of `dlock serve` for each held lock, in KiB."""
+    # The warm-up holds one lock at a time, so it leaves little free memory that the held locks could reuse.
+    time_cycles(lock, 1)
+    (serve,) = children(os.getpid())
+    before = memory_of(serve)
+    with ExitStack() as stack:
+        for number in range(count):
+            stack.enter_context(lock(f"orders/{number:09}"))
+        # The wait includes what a hold allocates only later, such as for its first check.
+        sleep(2)
+        after = memory_of(serve)
+    return (after["Anonymous"] - before["Anonymous"]) / count
+
+
 def measure(scenario: str, lock: LockFactory, numbers: list[float]) -> object:
     if scenario == "cycle":
-        return cycle(lock, *numbers)
+        warm_up, seconds, redis_pid = numbers
+        return cycle(lock, warm_up, seconds, int(redis_pid))
     if scenario == "handoff":
         return handoff(lock, *numbers)
     if scenario == "parallel":
         return asyncio.run(parallel(lock, *numbers))
+    if scenario == "held":
+        return held(lock, int(numbers[0]))
     return asyncio.run(memory(lock, [int(number) for number in numbers]))
 
 
