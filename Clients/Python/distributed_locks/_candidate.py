@@ -12,7 +12,7 @@ from contextlib import suppress
 from ._child import Child
 from ._client import Client
 from ._connection import clock
-from ._errors import DlockError, LockError, LockLostError
+from ._errors import DlockError, LockError, LockLostError, NotSentError
 from ._green import current_scheduler
 from ._lease import Lease
 from ._log import log, log_later, warn
@@ -174,7 +174,7 @@ class Candidate:
     def _retry_after(self, error: LockError, child: Child, request: TermRequest) -> None:
         """Raises `error` unless another request can help. dlock itself retries what the store causes."""
         self._drop_request()
-        if self._is_over:
+        if self._is_over or isinstance(error, NotSentError):
             return
         if isinstance(error, LockLostError):
             self._warn_of_loss(request, error, None)

@@ -48,6 +48,10 @@ class Channel:
         """Raises DescriptorLost if the program has closed the descriptor of the child's input."""
         self._input.socket()
 
+    def check_output(self) -> None:
+        """Raises DescriptorLost if the program has closed the descriptor of the child's output."""
+        self._output.socket()
+
     def is_own(self) -> bool:
         """Whether both descriptors still refer to the channel's sockets. Needs no mutex."""
         return self._input.is_own() and self._output.is_own()
@@ -77,7 +81,7 @@ class Channel:
         self._unsent = (bytearray(), [])
 
     def wait_for_output(self, milliseconds: int) -> bool:
-        self._output.socket()
+        """Takes no byte, so it is harmless on a reused fd. Call `receive` or `check_output` next: they check the descriptor."""
         return bool(self._readable.poll(milliseconds))
 
     def receive(self, handle: Callable[[bytes], None], *, once: bool) -> bool:
@@ -93,7 +97,7 @@ class Channel:
             except BlockingIOError:
                 return True
             except OSError:
-                self._output.socket()  # Another thread may have closed it just now.
+                self.check_output()  # Another thread may have closed it just now.
                 raise
             size = len(self._received[-1])
             if size == 0:

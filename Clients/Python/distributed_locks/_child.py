@@ -64,7 +64,7 @@ class Child:
         requests = self._connection.requests.copy().values()
         return any(request.op == "lead" and request.held and request.name_bytes == names for request in requests)
 
-    def is_usable(self) -> bool:
+    def is_usable(self, *, sends_at_once: bool) -> bool:
         """Whether the child takes new requests. Raises in a signal handler or finalizer that cannot take the mutex."""
         connection = self._connection
         if connection.closing:
@@ -73,11 +73,14 @@ class Child:
             if connection.is_inherited():
                 return False
             raise InvalidRequestError(CANNOT_ACQUIRE)
-        return connection.locked(connection.takes_requests)
+        return connection.locked(connection.takes_requests, sends_at_once)
 
     def acquire(self, request: Request) -> None:
-        """Waits for the grant, and checks it unless it has only just been read. After an exception, call `give_up`."""
-        self._connection.locked(self._submit, request, self._threads.flush)
+        """Waits for the grant, and checks it unless it has only just been read.
+
+        After an exception, call `give_up`. After NotSentError, the request may go to another child instead.
+        """
+        self._connection.locked(self._send_request, request)
         self._threads.wait(request)
         if request.answer is None and not self._connection.is_fresh(request):
             request.raise_error()
@@ -86,32 +89,38 @@ class Child:
     async def acquire_async(self, request: Request) -> None:
         """After an exception the caller must call `give_up`."""
         request.bind(asyncio.current_task())
-        self._connection.locked(self._submit, request, self._tasks.flush_soon)
+        self._connection.locked(self._submit, request)
         await self._tasks.wait(request)
         if request.answer is None and not self._connection.is_fresh(request):
-            while not self._verify(request):
+            while not self._verify(request, self._connection.can_lock()):
                 await asyncio.sleep(RECHECK_SECONDS)
             request.raise_error()
         request.bind(None)  # A lease outlives its task and its loop.
 
-    def _submit(self, request: Request, flush: Callable[[], None]) -> None:
+    def _send_request(self, request: Request) -> None:
+        self._connection.send_request(request)
+        self._threads.wait_briefly()
+
+    def _submit(self, request: Request) -> None:
         self._connection.submit(request)
-        flush()
+        self._tasks.flush_soon()
 
     def check(self, request: Request) -> None:
         """Raises unless the lock is still held."""
-        if self._connection.is_inherited():
+        can_lock = self._connection.can_lock()
+        if not can_lock and self._connection.is_inherited():
             message = f"The lock {request.title} belongs to the parent process. Acquire a lock after the fork."
             raise request.named(LockLostError(message, "forked"))
-        while request.in_use and not self._verify(request):
+        while request.in_use and not self._verify(request, can_lock):
             current_scheduler().sleep(RECHECK_SECONDS)
+            can_lock = self._connection.can_lock()  # The process may have forked during the sleep.
         if not request.in_use and not isinstance(request.error, LockLostError):
             raise request.named(LockReleasedError(f"The lock {request.title} has been released. Acquire it again."))
         request.raise_error()
 
-    def _verify(self, request: Request) -> bool:
+    def _verify(self, request: Request, can_lock: bool) -> bool:
         """Brings `request.error` up to date. Returns False if a renewal may still arrive, and the caller must ask again."""
-        if self._connection.can_lock():
+        if can_lock:
             return self._connection.locked(self._connection.verify, request)
         if not self._connection.channel.is_own():
             request.lose("dlock_ended", CHANNEL_CLOSED)

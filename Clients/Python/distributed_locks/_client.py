@@ -7,7 +7,7 @@ from collections.abc import Callable
 from typing import TypeVar
 
 from ._child import CANNOT_ACQUIRE, Child
-from ._errors import DlockError, InvalidRequestError, LockError, LocksClosedError, cannot_open
+from ._errors import DlockError, InvalidRequestError, LockError, LocksClosedError, NotSentError, cannot_open
 from ._operations import JobRequest
 from ._process import current_process, in_uwsgi_master
 from ._program import Program
@@ -52,7 +52,11 @@ class Client:
         """Waits for the grant or the answer. `result` runs where an interrupt still withdraws the request."""
         child = self._child_for(request, blocks_thread=True)
         try:
-            child.acquire(request)
+            try:
+                child.acquire(request)
+            except NotSentError:
+                child = self._child_for(request, blocks_thread=True)
+                child.acquire(request)
             self._warn_of_store(child, request)
             return result(child, request)
         except BaseException as error:
@@ -72,7 +76,7 @@ class Client:
 
     def _child_for(self, request: Request, *, blocks_thread: bool) -> Child:
         try:
-            child = self._running_child()
+            child = self._running_child(sends_at_once=blocks_thread)
         except LockError as error:
             request.named(error)
             raise
@@ -96,9 +100,9 @@ class Client:
             self._closed = True
             return self._child
 
-    def _running_child(self) -> Child:
+    def _running_child(self, *, sends_at_once: bool) -> Child:
         known = self._child
-        if known is not None and known.is_usable():
+        if known is not None and known.is_usable(sends_at_once=sends_at_once):
             return known
         if sys.is_finalizing():  # No thread can start any more.
             raise InvalidRequestError(CANNOT_ACQUIRE)

@@ -22,7 +22,7 @@ from typing import Any, TypeVar
 
 from ._channel import Channel
 from ._descriptor import DescriptorLost
-from ._errors import DlockError, LockError, LocksClosedError
+from ._errors import DlockError, LockError, LocksClosedError, NotSentError
 from ._green import native_mutex
 from ._log import current_log
 from ._process import current_process
@@ -42,6 +42,7 @@ TICK_SECONDS = 0.5
 _FRESH_SECONDS = 0.001
 _PROMPT_MILLISECONDS = 2
 _MAX_UNSENT_BYTES = 2**24
+_CHANNEL_FAILURE = f"The request has failed: {CHANNEL_CLOSED}. Try again."
 _DECODER = json.JSONDecoder()
 _Result = TypeVar("_Result")
 
@@ -108,6 +109,20 @@ class Connection:
         else:
             self.requests[request.id] = request
             self._queue(self._first_line(request))
+
+    def send_request(self, request: Request) -> None:
+        """Submits and flushes. Raises NotSentError if the program has closed the child's input."""
+        self.submit(request)
+        if not request.waiting:
+            return
+        try:
+            if not self.channel.flush():
+                self.wake_monitor()
+        except DescriptorLost:
+            self._forget(request)
+            self._stop_sending()
+            self._lose_channel()
+            raise NotSentError(_CHANNEL_FAILURE) from None
 
     def become_ready(self) -> None:
         """Sends the requests that have waited for `hello`."""
@@ -182,11 +197,12 @@ class Connection:
         now = clock()
         return request.held and now < request.deadline and now < self._read_at + _FRESH_SECONDS
 
-    def takes_requests(self) -> bool:
+    def takes_requests(self, sends_at_once: bool) -> bool:
         """Whether the child still works. A current read is not repeated: the child could as well die after the request."""
         if clock() >= self._read_at + _FRESH_SECONDS:
             self.read()
-        self.check_input()
+        if not (sends_at_once and self.ready):  # Otherwise `send_request` checks the input.
+            self.check_input()
         return self.failure is None
 
     def check_input(self) -> None:
@@ -219,16 +235,24 @@ class Connection:
             self.wake_monitor()
 
     def read_prompt_answer(self) -> None:
-        """Waits for a moment with the mutex held, which costs less than a wait that others can join."""
+        """Waits for a moment with the mutex held, which costs less than a wait that others can join.
+
+        The checks follow the wait, since a signal handler can fork or close descriptors during it.
+        """
+        is_readable = self.channel.wait_for_output(_PROMPT_MILLISECONDS)
+        if self.is_inherited():
+            return
+        if is_readable:
+            self.read(once=True)
+            return
         try:
-            if self.channel.wait_for_output(_PROMPT_MILLISECONDS) and not self.is_inherited():
-                self.read(once=True)
+            self.channel.check_output()
         except DescriptorLost:
             self._lose_channel()
 
     def _lose_channel(self) -> None:
         if not self.output_ended:
-            self.fail(DlockError(f"The request has failed: {CHANNEL_CLOSED}. Try again."), CHANNEL_CLOSED)
+            self.fail(DlockError(_CHANNEL_FAILURE), CHANNEL_CLOSED)
             self.output_ended = True
 
     def _handle(self, line: bytes) -> None:

@@ -76,6 +76,10 @@ class DlockError(LockError):
     kind = "dlock"
 
 
+class NotSentError(DlockError):
+    """The program has closed the way to dlock. The request is unchanged, so a new dlock can take it."""
+
+
 class LocksClosedError(LockError):
     """`Locks.close()` was called."""
 

@@ -31,13 +31,13 @@ class WaitingThreads:
         self._lines: dict[int | None, _Line] = {}
 
     def flush(self) -> None:
-        """Sends the queued lines. The caller holds the mutex, and waits next.
+        """Sends the queued lines. The caller holds the mutex, and waits next."""
+        self._connection.flush()
+        self.wait_briefly()
 
-        A native thread with the only open request is in nobody's way, so it waits briefly for the answer with the mutex
-        held.
-        """
+    def wait_briefly(self) -> None:
+        """A native thread with the only open request is in nobody's way, so it waits for the answer with the mutex held."""
         connection = self._connection
-        connection.flush()
         if len(connection.requests) == 1 and connection.ready and current_scheduler().thread is None:
             connection.read_prompt_answer()
 
