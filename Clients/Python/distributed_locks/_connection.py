@@ -55,6 +55,7 @@ class Connection:
         self.program = program
         # A function: whether the caller runs in a fork of the process that has made this connection.
         self.is_inherited = current_process().is_parent
+        self._has_become_inherited = current_process().has_become_parent
         self.mutex = native_mutex()
         self.channel = Channel()
         self.requests: dict[int, Request] = {}
@@ -240,7 +241,7 @@ class Connection:
         The checks follow the wait, since a signal handler can fork or close descriptors during it.
         """
         is_readable = self.channel.wait_for_output(_PROMPT_MILLISECONDS)
-        if self.is_inherited():
+        if self._has_become_inherited():
             return
         if is_readable:
             self.read(once=True)

@@ -1,16 +1,21 @@
 """Keeps a forked process away from its parent's locks.
 
-A fork from C, as in uWSGI, runs no hook. So each use compares the pid.
+A fork from C, as in uWSGI, runs no hook. So each step begins with a comparison of the pid.
 """
 
 from __future__ import annotations
 
+import mmap
 import sys
 import weakref
 from os import getpid, register_at_fork
 from typing import Protocol
 
 from ._green import native_mutex
+
+_MADV_WIPEONFORK = 18  # Linux: each fork finds the memory filled with zeros.
+_INVALID_ADVICE = -1
+_NO_MARK = b"\0"
 
 
 class _Inheritable(Protocol):
@@ -21,11 +26,12 @@ class Process:
     """What belongs to one process. In a fork, its mutexes may be locked for ever."""
 
     # eventlet's patch replaces each mutex that it finds in a `__dict__`.
-    __slots__ = ("_is_parent", "_pid", "descriptors", "opening", "spawning")
+    __slots__ = ("_is_parent", "_mark", "_pid", "descriptors", "opening", "spawning")
 
     def __init__(self) -> None:
         self._pid = getpid()
         self._is_parent = False
+        self._mark = _mark_until_fork()
         self.descriptors: weakref.WeakSet[_Inheritable] = weakref.WeakSet()
         # Both delay a fork. They are two, so that an event loop never waits while a program loads.
         self.opening = native_mutex()
@@ -38,10 +44,32 @@ class Process:
         current_process()
         return True
 
+    def has_become_parent(self) -> bool:
+        """Like `is_parent`, for a second look within one step. With a mark, it needs no system call."""
+        if self._mark[0]:
+            return self._is_parent
+        return self.is_parent()
+
     def leave_to_parent(self) -> None:
         self._is_parent = True
         for descriptor in list(self.descriptors):
             descriptor.close_in_fork()
+
+
+def _mark_until_fork() -> mmap.mmap | bytes:
+    """Returns a byte that is 1 in this process, and 0 in its forks. Where the kernel cannot do that, it is always 0."""
+    if sys.platform != "linux":
+        return _NO_MARK
+    try:
+        mark = mmap.mmap(-1, 1, mmap.MAP_PRIVATE)
+        mark.madvise(_MADV_WIPEONFORK)
+    except OSError:
+        return _NO_MARK
+    try:
+        mark.madvise(_INVALID_ADVICE)  # An emulator that accepts this may ignore all advice.
+    except OSError:
+        mark[0] = 1
+    return mark
 
 
 _processes: dict[int, Process] = {}
