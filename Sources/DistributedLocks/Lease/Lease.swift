@@ -108,7 +108,7 @@ public final class Lease: Sendable {
     /// have returned. The call then logs a warning, and returns ``ReleaseResult/deferred``.
     @discardableResult
     public func release() async -> Lease.ReleaseResult {
-        if let refusal = record.refusal(of: .release) { return refuseRelease(refusal) }
+        if let result = refuseRelease() { return result }
         entry?.beginRelease()
         return await keeper.release(record)
     }
@@ -119,8 +119,12 @@ public final class Lease: Sendable {
         keeper.beginRelease(record)
     }
 
-    /// A release cannot throw its refusal.
-    private func refuseRelease(_ refusal: LockError) -> Lease.ReleaseResult {
+    /// The result of a release that the bodies forbid, since it cannot throw its refusal; `nil` if it is allowed.
+    ///
+    /// Not inlined: with the error in its frame, ``release()`` would outgrow the blocks of glibc's thread cache.
+    @inline(never)
+    private func refuseRelease() -> Lease.ReleaseResult? {
+        guard let refusal = record.refusal(of: .release) else { return nil }
         if let reason = state.lossReason { return .alreadyLost(reason) }
         guard state.isValid else { return record.result ?? .deferred }
         keeper.log.releaseRefused(record, refusal)

@@ -272,23 +272,10 @@ extension LeaseKeeper {
         onCallersThread: Bool = false,
         _ event: (inout LeaseMachine, LeaseClock.Instant) -> LeaseMachine.Effects
     ) -> LeaseRecord.Change {
-        let change = apply(event, to: record)
+        let change = record.apply(on: clock, event)
         carryOut(change, of: record, onCallersThread: onCallersThread)
         if change.effects.contains(.renew) { renew([record]) }
         return change
-    }
-
-    /// Passes an event to a lease. A loss counts as being announced from before its body can see it.
-    @inline(__always)
-    private func apply(
-        _ event: (inout LeaseMachine, LeaseClock.Instant) -> LeaseMachine.Effects,
-        to record: LeaseRecord
-    ) -> LeaseRecord.Change {
-        record.apply(on: clock) { machine, now in
-            let effects = event(&machine, now)
-            if effects.contains(.announce), case .lost = machine.state(at: now) { usage.lossAnnouncements.begin() }
-            return effects
-        }
     }
 
     /// Carries out the effects of an event except the renewal, which may go out together with others.
@@ -314,7 +301,7 @@ extension LeaseKeeper {
                 sweep()
             case .lease(let record, let wake):
                 record.timerFired(wake, at: clock.now)
-                let change = apply({ machine, now in machine.clockReached(now) }, to: record)
+                let change = record.apply(on: clock) { machine, now in machine.clockReached(now) }
                 carryOut(change, of: record)
                 if change.effects.contains(.renew) { renewals.append(record) }
             }

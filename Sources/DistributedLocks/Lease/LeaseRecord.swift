@@ -21,8 +21,9 @@ final class LeaseRecord: Sendable {
         /// Opens when the present change of the mode has ended; `nil` if there is none.
         var modeChange: Latch<Void>?
         var renewals: BackgroundTasks?
-        var renewalFailure: LockError?
-        var releaseFailure: LockError?
+        // These two are boxed: inline, they would make a record too large for glibc's thread cache.
+        var renewalFailure: (any Error)?
+        var releaseFailure: (any Error)?
         var result: Lease.ReleaseResult?
         /// Made only if a task asks for it.
         var released: Latch<Lease.ReleaseResult>?
@@ -33,6 +34,8 @@ final class LeaseRecord: Sendable {
 
         /// The error of a call that the bodies under the lease forbid; `nil` if it is allowed.
         func refusal(of call: BodyForm.Call, on name: LockName) -> LockError? {
+            // Each release asks, and the usual answer needs no table.
+            if form == .owner, machine.bodies <= 1 { return nil }
             if let error = form.error(of: call, on: name) { return error }
             return machine.bodies > 1 ? BodyForm.nested.error(of: call, on: name) : nil
         }
@@ -113,13 +116,13 @@ final class LeaseRecord: Sendable {
 
     /// The error of the last renewal; `nil` if that was confirmed.
     var renewalFailure: LockError? {
-        get { inner.withLock { $0.renewalFailure } }
+        get { inner.withLock { $0.renewalFailure }.flatMap { $0 as? LockError } }
         set { inner.withLock { $0.renewalFailure = newValue } }
     }
 
     /// The error of the last attempt to release that has failed.
     var releaseFailure: LockError? {
-        get { inner.withLock { $0.releaseFailure } }
+        get { inner.withLock { $0.releaseFailure }.flatMap { $0 as? LockError } }
         set { inner.withLock { $0.releaseFailure = newValue } }
     }
 
@@ -196,6 +199,8 @@ final class LeaseRecord: Sendable {
                 movesTimer: inner.wanted != inner.wake?.at
             )
             guard effects.contains(.announce) else { return change }
+            // A loss counts as being announced from before its body can see it, until the keeper has logged it.
+            if case .lost = change.state { reference.keeper?.usage.lossAnnouncements.begin() }
             if !change.state.isValid {
                 cancelBody = inner.cancelBody
                 cancelsBody = inner.machine.cancelsBodies
