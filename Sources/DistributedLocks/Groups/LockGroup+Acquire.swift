@@ -60,8 +60,34 @@ extension LockGroup {
         onQueued: (@Sendable (LockName, Contention) -> Void)? = nil,
         beforeWaiting: (@Sendable (LeaseGroup) async -> Void)? = nil
     ) async throws -> LeaseGroup {
+        if locks.count == 1 { return try await acquireOnlyLock(timeout: timeout, onQueued: onQueued) }
         let limits = locks.map { $0.service.waitLimit(timeout: timeout) }
         return try await acquire(limits: limits, onQueued: onQueued, beforeWaiting: beforeWaiting)
+    }
+
+    /// A single lock has no others that could be lost during its wait, or have to be released after an error.
+    private func acquireOnlyLock(
+        timeout: Duration?,
+        onQueued: (@Sendable (LockName, Contention) -> Void)?
+    ) async throws -> LeaseGroup {
+        let lock = locks[0]
+        let lease = try await lock.service.acquire(
+            lock,
+            waitLimit: lock.service.waitLimit(timeout: timeout),
+            onQueued: Self.naming(lock.name, in: onQueued),
+            isHandedOut: false
+        )
+        guard let loss = lease.lossError else { return LeaseGroup(leases: [lease]) }
+        await lease.release()
+        throw loss
+    }
+
+    private static func naming(
+        _ name: LockName,
+        in onQueued: (@Sendable (LockName, Contention) -> Void)?
+    ) -> (@Sendable (Contention) -> Void)? {
+        guard let onQueued else { return nil }
+        return { contention in onQueued(name, contention) }
     }
 
     private func acquire(
@@ -136,8 +162,7 @@ extension LockGroup {
         holding leases: [Lease],
         onQueued: (@Sendable (LockName, Contention) -> Void)?
     ) async throws -> Lease {
-        let onQueued = onQueued.map { report in { @Sendable (contention: Contention) in report(lock.name, contention) }
-        }
+        let onQueued = Self.naming(lock.name, in: onQueued)
         return try await LeaseGroup(leases: leases).whileHeld {
             try await HeldLeases.$current.withValue(HeldLeases.current.adding(leases)) {
                 try await lock.service.acquire(lock, waitLimit: limit, onQueued: onQueued, isHandedOut: false)

@@ -37,6 +37,11 @@ public struct LockGroup: Sendable {
         self.locks = merged
     }
 
+    /// A group of one lock, which needs no sorting.
+    package init(only lock: DistributedLock) {
+        locks = [lock]
+    }
+
     /// A group of locks that are in order already.
     init(inOrder locks: [DistributedLock]) {
         self.locks = locks

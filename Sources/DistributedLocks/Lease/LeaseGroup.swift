@@ -25,7 +25,7 @@ public struct LeaseGroup: Sendable {
     }
 
     /// When the first lease ends unless it is renewed, on the clock of its store; `nil` if none of them expires.
-    public var validUntil: LeaseClock.Instant? { leases.compactMap(\.validUntil).min() }
+    public var validUntil: LeaseClock.Instant? { leases.lazy.compactMap { $0.validUntil }.min() }
 
     /// Throws if a lease has ended. Call it right before a step that must not happen without the locks.
     ///
@@ -46,6 +46,19 @@ public struct LeaseGroup: Sendable {
         }
     }
 
+    /// Calls `action` at least once for each lease that is lost, on any thread. It is cheaper than ``onLoss(_:)``, and
+    /// cannot be cancelled.
+    package func notifyOfLoss(_ action: @escaping @Sendable () -> Void) {
+        let observer: @Sendable (LeaseState) -> Void = { state in
+            if state.lossReason != nil { action() }
+        }
+        for lease in leases {
+            let now = lease.keeper.clock.now
+            lease.record.observe(at: now, observer)
+            lease.entry?.record.observe(at: now, observer)
+        }
+    }
+
     /// Releases the locks, in reverse order. Only the first call releases; every call waits for the results.
     ///
     /// A cancellation of the calling task does not stop the releases. The call returns within
@@ -54,6 +67,13 @@ public struct LeaseGroup: Sendable {
     /// - Returns: The results, in the order of ``leases``.
     @discardableResult
     public func release() async -> [Lease.ReleaseResult] {
+        if leases.count == 1 { return [await leases[0].release()] }
+        return await releaseSeveral()
+    }
+
+    /// Not inlined: its async frame is too large for glibc's thread cache, and a single lease does not need it.
+    @inline(never)
+    private func releaseSeveral() async -> [Lease.ReleaseResult] {
         // All releases are sent before the first answer is awaited.
         for lease in leases.dropFirst().reversed() { lease.beginRelease() }
         var results: [Lease.ReleaseResult] = []

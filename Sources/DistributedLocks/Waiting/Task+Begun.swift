@@ -1,5 +1,6 @@
 extension Task where Failure == any Error {
     /// A task that begins on the caller's thread, if the system supports that.
+    @inlinable
     package static func begun(
         on executor: (any TaskExecutor)?,
         _ operation: @escaping @Sendable () async throws -> Success
