@@ -7,6 +7,11 @@
 #include <signal.h>
 #include <unistd.h>
 
+#if defined(__linux__)
+#include <sys/socket.h>
+#include <sys/vfs.h>
+#endif
+
 #include "CDLockChild.h"
 #include "descriptors.h"
 #include "group.h"
@@ -23,6 +28,13 @@
 // same end, if `dlock serve` is killed first.
 
 enum { pause_milliseconds = 100, no_timeout = -1 };
+
+// The peer of a socket can end its writing alone, with shutdown(2). Linux has a separate event for that.
+#if defined(__linux__)
+enum { hang_up = POLLHUP | POLLRDHUP };
+#else
+enum { hang_up = POLLHUP };
+#endif
 
 enum owner_event { NO_EVENT, INPUT_CHANGED, INPUT_CLOSED, OWNER_DIED };
 
@@ -57,7 +69,7 @@ static enum owner_event await_event(struct dlock_owner owner, short input_events
     if (watched[1].revents != 0 || (needs_polling(owner) && is_gone(owner))) {
         return OWNER_DIED;
     }
-    if ((watched[0].revents & (POLLHUP | POLLERR | POLLNVAL)) != 0) {
+    if ((watched[0].revents & (hang_up | POLLERR | POLLNVAL)) != 0) {
         return INPUT_CLOSED;
     }
     return watched[0].revents != 0 ? INPUT_CHANGED : NO_EVENT;
@@ -82,9 +94,42 @@ size_t dlock_owner_read(struct dlock_owner owner, void *buffer, size_t size) {
     }
 }
 
+size_t dlock_owner_read_rest(void *buffer, size_t size) {
+    struct pollfd input = {STDIN_FILENO, POLLIN, 0};
+    // A terminal reports its end only once. What is typed after that is for the shell.
+    if (isatty(STDIN_FILENO) || poll(&input, 1, 0) <= 0) {
+        return 0;
+    }
+    ssize_t count = read(STDIN_FILENO, buffer, size);
+    return count > 0 ? (size_t)count : 0;
+}
+
+void dlock_owner_await_death(struct dlock_owner owner) {
+    struct pollfd process = {owner.descriptor, POLLIN, 0};
+    while (process.revents == 0 && !(needs_polling(owner) && is_gone(owner))) {
+        poll(&process, 1, needs_polling(owner) ? pause_milliseconds : no_timeout);
+    }
+}
+
+bool dlock_owner_has_private_input(void) {
+#if defined(__linux__)
+    // PIPEFS_MAGIC in statfs(2). Not every C library has the kernel's headers.
+    enum { anonymous_pipes = 0x50495045 };
+    int type = 0;
+    socklen_t length = sizeof type;
+    if (getsockopt(STDIN_FILENO, SOL_SOCKET, SO_TYPE, &type, &length) == 0) {
+        return type == SOCK_STREAM;
+    }
+    struct statfs system;
+    return fstatfs(STDIN_FILENO, &system) == 0 && system.f_type == anonymous_pipes;
+#else
+    return false;
+#endif
+}
+
 bool dlock_owner_pause(struct dlock_owner owner) {
     // Linux reports a hang-up in any case, but macOS only if it is asked for.
-    enum owner_event event = await_event(owner, POLLHUP, pause_milliseconds);
+    enum owner_event event = await_event(owner, hang_up, pause_milliseconds);
     return event != INPUT_CLOSED && event != OWNER_DIED;
 }
 

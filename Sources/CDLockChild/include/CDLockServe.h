@@ -31,6 +31,16 @@ void dlock_owner_name(struct dlock_owner owner, char *name, size_t size);
 /// Blocks until there is input, and reads it. Returns its length, or 0 when the input has closed or the owner has died.
 size_t dlock_owner_read(struct dlock_owner owner, void *buffer, size_t size);
 
+/// Reads input that is there already, without waiting. Returns its length, or 0 if there is none.
+size_t dlock_owner_read_rest(void *buffer, size_t size);
+
+/// Blocks until the owner has died.
+void dlock_owner_await_death(struct dlock_owner owner);
+
+/// Whether the input is an anonymous pipe or a stream socket, on Linux. The owner has the other end of these, with its
+/// own flags, and their end of file is final. A terminal, a file or a named pipe may share its flags with the owner.
+bool dlock_owner_has_private_input(void);
+
 /// Waits up to 100 ms without reading. Returns `false` when the input has closed or the owner has died.
 bool dlock_owner_pause(struct dlock_owner owner);
 

@@ -26,6 +26,7 @@ struct Request: StoreNaming, Sendable {
 
     /// In the order of the command line.
     var names: [LockName] { [name] + also }
+    var isForOneLock: Bool { also.isEmpty && !pool.isGiven }
     var isExclusive: Bool { !shared && permits == nil }
     var lockMode: LockMode {
         if let permits { return .permit(of: permits) }

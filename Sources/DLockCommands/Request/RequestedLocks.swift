@@ -20,14 +20,14 @@ enum RequestedLocks: Sendable {
             self = .pool(pool, name: request.name, count: request.pool.count ?? 1, service: service)
             return
         }
-        let locks = try request.names.map { name in
+        func lock(_ name: LockName) throws -> DistributedLock {
             if let permits = request.permits {
                 return try service.semaphore(name, permits: permits, options: options).permit
             }
             if request.shared { return service.readWriteLock(name, options: options).read }
             return service.lock(name, options: options)
         }
-        let group = try LockGroup(locks)
+        let group = try request.isForOneLock ? LockGroup(only: lock(request.name)) : LockGroup(request.names.map(lock))
         let sequenced = try request.sequence.request(group, request.name, rerun: request.rerun)
         self = sequenced.map(Self.sequenced) ?? .group(group)
     }

@@ -8,6 +8,9 @@ import SystemCLibrary
 /// a separate thread writes. The descriptor is not made non-blocking, since other processes may share it. If it has no
 /// reader, events are dropped.
 final class EventOutput: Sendable {
+    /// Enough for the `held` of one lock.
+    private static let usualLineBytes = 160
+
     private let descriptor: Int32
     /// The events that wait for the writer thread; `nil` while there is no such thread.
     private let backlog = Mutex<EventBacklog?>(nil)
@@ -45,17 +48,19 @@ final class EventOutput: Sendable {
     /// Writes events as long as that cannot block, and removes them from `events`.
     private func writeWhileThereIsRoom(_ events: inout ArraySlice<ServeEvent>) {
         while !events.isEmpty {
-            var text = ""
+            var writer = JSONLineWriter()
+            writer.reserveCapacity(min(events.count * Self.usualLineBytes, Int(PIPE_BUF) + Self.usualLineBytes))
             var count = 0
+            var length = 0
             for event in events {
-                let line = event.line
+                event.write(to: &writer)
                 // A pipe that has any room takes `PIPE_BUF` bytes without blocking. A longer line goes to the backlog.
-                guard text.utf8.count + line.utf8.count <= PIPE_BUF else { break }
-                text += line
+                guard writer.bytes.count <= PIPE_BUF else { break }
+                length = writer.bytes.count
                 count += 1
             }
             guard count > 0, hasRoom(withinMilliseconds: 0) else { return }
-            write(text)
+            write(writer.bytes[..<length])
             events.removeFirst(count)
         }
     }
@@ -65,7 +70,7 @@ final class EventOutput: Sendable {
             // Events stay in the backlog for as long as possible, so that newer renewals replace them.
             _ = hasRoom(withinMilliseconds: -1)
             guard let events = takeBacklog() else { return }
-            write(events.text)
+            write(events.bytes[...])
         }
     }
 
@@ -83,8 +88,8 @@ final class EventOutput: Sendable {
         return poll(&output, 1, timeout) > 0
     }
 
-    private func write(_ text: String) {
-        var bytes = Array(text.utf8)[...]
+    private func write(_ bytes: ArraySlice<UInt8>) {
+        var bytes = bytes
         while !bytes.isEmpty {
             let written = bytes.withUnsafeBytes { SystemCLibrary.write(descriptor, $0.baseAddress, $0.count) }
             if written >= 0 {

@@ -37,7 +37,7 @@ final class RequestTurns: Sendable {
     /// Gives a request its turn. Call it in the order of the input lines. A request for several locks, or for resources
     /// of a pool, is not ordered and gets `nil`.
     func add(_ id: Int64, _ request: Request) -> Turn? {
-        guard request.also.isEmpty, !request.pool.isGiven else { return nil }
+        guard request.isForOneLock else { return nil }
         let entry = RequestOrder.Entry(id: id, tryMode: request.timeout == .zero ? request.lockMode : nil)
         return add(entry, for: request.name)
     }

@@ -56,7 +56,8 @@ struct ServeCommand: AsyncParsableCommand {
         try choice.checkIsShared()
         store.warn(about: choice, write: warnings.send)
         let opened = try openStore(choice, for: owner, warnings)
-        let events = EventBatcher(on: opened.store.executor) { output.send($0) }
+        let loop = opened.store.executor as? any EventLoopAccess
+        let events = EventBatcher(on: loop) { output.send($0) }
         let session = ServeSession(
             opened.service,
             store: opened.store,
@@ -64,16 +65,11 @@ struct ServeCommand: AsyncParsableCommand {
             warn: warnings.sendWithoutBlocking,
             send: events.send
         )
-        let inputEnded = Latch<Void>()
-        let error = BlockingThread.start {
-            // `hello` must be the first event, so warnings are held back until it is sent.
-            output.send(.hello(isDefaultStore: choice.isDefault, lifetime: opened.store.capabilities.lifetime))
-            warnings.beginEvents()
-            owner.readRequests(pausingWhile: { output.isFull }, session.receive)
-            inputEnded.open(())
-        }
-        guard error == 0 else { throw ChildLaunchError.thread(errno: error) }
-        try await inputEnded.value()
+        // `hello` must be the first event, so warnings are held back until it is sent.
+        output.send(.hello(isDefaultStore: choice.isDefault, lifetime: opened.store.capabilities.lifetime))
+        warnings.beginEvents()
+        let input = RequestInput(from: owner, pausingWhile: { output.isFull }, receive: session.receive)
+        try await input.read(on: loop)
         warnings.endEvents()
         await session.close()
         events.flush()

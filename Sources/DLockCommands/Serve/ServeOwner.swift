@@ -7,6 +7,9 @@ import SystemCLibrary
 /// The locks have to last until the owner closes that input or dies. Both are watched, since a child of the owner can
 /// keep the input open after the owner's death.
 struct ServeOwner: Sendable {
+    /// The most bytes that a pipe can hold, by the default limit of Linux.
+    private static let largestPipe = 1 << 20
+
     private let process: dlock_owner
 
     /// Watches the process with this pid, or the parent if `processID` is `nil`.
@@ -29,23 +32,40 @@ struct ServeOwner: Sendable {
         return ByteString(cString: name).text
     }
 
-    /// Passes each line of input to `receive`, and blocks until the input has closed or the owner has died. Blank lines
-    /// are skipped, and malformed ones arrive as `.bad`.
-    ///
-    /// `isPaused` applies back-pressure: while it is true nothing is read, and it is polled every 100 ms.
-    func readRequests(pausingWhile isPaused: () -> Bool, _ receive: (ServeRequest) -> Void) {
+    /// Whether an event loop may read the input; see `dlock_owner_has_private_input`.
+    var hasInputForEventLoop: Bool { dlock_owner_has_private_input() }
+
+    /// Passes the input to `receive`, and blocks until it has closed or the owner has died. Nothing is read while
+    /// `isPaused` is true.
+    func readInput(pausingWhile isPaused: () -> Bool, _ receive: (ArraySlice<UInt8>) -> Void) {
         var buffer = [UInt8](repeating: 0, count: 16_384)
-        var splitter = LineSplitter()
-        while true {
-            while isPaused() {
-                guard dlock_owner_pause(process) else { return }
-            }
+        while pause(while: isPaused) {
             let count = dlock_owner_read(process, &buffer, buffer.count)
-            guard count > 0 else { return }
-            for line in splitter.split(buffer[..<count]) {
-                if let request = ServeRequest(line) { receive(request) }
-            }
+            guard count > 0 else { break }
+            receive(buffer[..<count])
         }
+        // The last lines can have the outcome of a job. A fork of a dead owner could write for ever, so this is bounded.
+        var allowance = Self.largestPipe
+        while allowance > 0 {
+            let count = dlock_owner_read_rest(&buffer, buffer.count)
+            guard count > 0 else { break }
+            receive(buffer[..<count])
+            allowance -= count
+        }
+    }
+
+    /// Blocks while `isPaused` is true, which it polls every 100 ms. Returns `false` if the input closes or the owner
+    /// dies meanwhile.
+    func pause(while isPaused: () -> Bool) -> Bool {
+        while isPaused() {
+            guard dlock_owner_pause(process) else { return false }
+        }
+        return true
+    }
+
+    /// Blocks until the owner has died; for ever if it is outside this pid namespace.
+    func awaitDeath() {
+        dlock_owner_await_death(process)
     }
 
     /// Keeps the locks of a file store held if this process is killed while the owner's work still runs.

@@ -3,20 +3,12 @@ import Synchronization
 
 /// The open requests of `dlock serve`, which holds locks for another process, its "owner".
 ///
-/// The owner gives each request an id. A request runs as a task, which waits for its lock and holds it until the
-/// owner's `release` cancels the task. Each request ends with exactly one event `ended`, and its id is in use until
-/// then.
+/// The owner gives each request an id. A request waits for its locks in a task, and then has a ``ServedHold``. The
+/// owner's `release` cancels the task, or ends the hold. Each request ends with exactly one event `ended`, and its id
+/// is in use until then.
 final class ServeSession: Sendable {
-    private struct OpenRequest {
-        /// `nil` while the task is being started.
-        var task: Task<Void, any Error>?
-        let turn: RequestTurns.Turn?
-        var isReleased = false
-        /// For a run-once job: how its work went, according to the first `release`.
-        var outcome: RunOutcome?
-    }
-
     let service: LockService
+    let clock: LeaseClock
     let timers: Timers
     /// Keeps the requests for one name in the order of the input.
     let turns: RequestTurns
@@ -29,11 +21,13 @@ final class ServeSession: Sendable {
     /// Sends a warning to the owner. Must not block.
     let warn: @Sendable (String) -> Void
     /// On the store's executor, a request needs the fewest thread switches.
-    private let executor: (any TaskExecutor)?
+    let executor: (any TaskExecutor)?
     /// The most requests that may be open at once.
     private let limit: Int
     private let closing = Latch<Void>()
     private let requests = Mutex<[Int64: OpenRequest]>([:])
+    /// The ids of the holds that may have no timer yet.
+    private let youngHolds = Mutex<[Int64]>([])
     private let running = BackgroundTasks()
 
     /// `store` must be the store of `service`.
@@ -46,16 +40,18 @@ final class ServeSession: Sendable {
         send: @escaping @Sendable (ServeEvent) -> Void
     ) {
         self.service = service
+        clock = service.clock
         executor = store.executor
         self.limit = limit
         self.ownerHandlesWaiting = ownerHandlesWaiting
         self.warn = warn
         self.send = send
-        timers = Timers(clock: service.clock)
+        timers = Timers(clock: service.clock, executor: store.executor)
         turns = RequestTurns(service)
     }
 
-    /// Handles one line of input. Only one thread at a time may call it.
+    /// Handles one line of input. Only one thread at a time may call it. It blocks only for a request that
+    /// ``ServeRequest/readsTimeZone``.
     func receive(_ request: ServeRequest) {
         switch request {
         case .acquire(let id, let acquire):
@@ -74,7 +70,7 @@ final class ServeSession: Sendable {
         case .release(let id, let outcome):
             release(id, outcome)
         case .clock(let seconds):
-            ownerClock.withLock { $0.report(seconds, at: service.clock.now) }
+            ownerClock.withLock { $0.report(seconds, at: clock.now) }
         case .bad(let id, let message):
             refuse(id, message)
         }
@@ -83,9 +79,9 @@ final class ServeSession: Sendable {
     /// Ends all requests, and closes the service.
     func close() async {
         closing.open(())
-        // Cancel the newest first: newer requests tend to wait for older ones, and need not be granted on the way out.
-        let open = requests.withLock { $0.sorted { $0.key > $1.key } }
-        for (_, request) in open { request.task?.cancel() }
+        // End the newest first: newer requests tend to wait for older ones, and need not be granted on the way out.
+        let ids = requests.withLock { $0.keys.sorted(by: >) }
+        for id in ids { release(id, nil) }
         try? await running.idle.value()
         timers.close()
         await service.close()
@@ -117,30 +113,34 @@ final class ServeSession: Sendable {
 
     private func release(_ id: Int64, _ outcome: RunOutcome?) {
         // Tell `turns` under the mutex. Otherwise a request that is just ending could stay there as releasing for ever.
-        let task = requests.withLock { requests -> Task<Void, any Error>? in
-            guard var request = requests[id], !request.isReleased else { return nil }
-            request.isReleased = true
-            request.outcome = outcome
-            requests[id] = request
+        let released = requests.withLock { requests -> (OpenRequest, OpenRequest.Phase)? in
+            guard let request = requests[id], let former = request.release(outcome) else { return nil }
             if let turn = request.turn { turns.release(turn) }
-            return request.task
+            return (request, former)
         }
-        task?.cancel()
+        switch released {
+        case (_, .waiting(let task))?:
+            task.cancel()
+        case (let request, .holding(let hold))?:
+            _ = Task.begun(on: executor) { [self] in finish(request, with: await hold.end()) }
+        default:
+            break
+        }
     }
 
     private func open(_ id: Int64, _ acquire: ServeAcquireRequest) {
         guard admit(id) else { return }
         let turn = turns.add(id, acquire.request)
-        let request = ServedRequest(id: id, acquire: acquire, turn: turn, start: service.clock.now, session: self)
+        let request = ServedRequest(id: id, acquire: acquire, turn: turn, start: clock.now, session: self)
         start(id, turn: turn) { try await request.run() }
     }
 
     private func open(_ id: Int64, _ once: OnceRequest) {
         guard admit(id) else { return }
-        // Make the schedule on this thread, since reading a time zone would block the store's event loop.
+        // Make the schedule on this thread, since a task runs on the store's event loop, which a time zone would block.
         let schedule = Result { try once.makeSchedule() }
         let turn = turns.addJob(id, for: once.lock.name)
-        let now = service.clock.now
+        let now = clock.now
         start(id, turn: turn) {
             try await ServedJob(id: id, request: once, schedule: schedule.get(), turn: turn, start: now, session: self)
                 .run()
@@ -155,43 +155,67 @@ final class ServeSession: Sendable {
 
     private func open(_ id: Int64, _ work: @escaping @Sendable () async throws -> ServeEvent) {
         guard admit(id) else { return }
-        start(id, turn: nil, work)
+        start(id, turn: nil) { .ended(try await work()) }
     }
 
     /// Returns whether a request with this id may be opened, and refuses it if not.
     private func admit(_ id: Int64) -> Bool {
-        guard !isOpen(id) else {
+        let (isOpen, count) = requests.withLock { ($0[id] != nil, $0.count) }
+        guard !isOpen else {
             refuse(nil, "the id \(id) is in use until its event \"ended\"")
             return false
         }
-        guard requests.withLock({ $0.count }) < limit else {
+        guard count < limit else {
             send(.ended(id: id, .tooManyRequests(limit: limit)))
             return false
         }
         return true
     }
 
-    /// Runs a request in a task of its own. `work` returns the event `ended`.
+    /// Runs a request in a task of its own, until it has ended or holds its locks.
     private func start(
         _ id: Int64,
         turn: RequestTurns.Turn?,
-        _ work: @escaping @Sendable () async throws -> ServeEvent
+        _ work: @escaping @Sendable () async throws -> RequestResult
     ) {
-        requests.withLock { $0[id] = OpenRequest(turn: turn) }
+        let request = OpenRequest(id: id, turn: turn)
+        requests.withLock { $0[id] = request }
         running.begin()
         let task = Task.begun(on: executor) { [self] in
-            let end: ServeEvent
             do {
-                end = try await work()
+                switch try await work() {
+                case .ended(let event):
+                    finish(request, with: event)
+                case .granted(let hold):
+                    if hold.begin(), request.keep(hold) { return awaitMaturity(of: id) }
+                    finish(request, with: await hold.end())
+                }
             } catch {
-                end = .ended(id: id, error is CancellationError ? nil : ServeFailure(error))
+                finish(request, with: .ended(id: id, error is CancellationError ? nil : ServeFailure(error)))
             }
-            // Forget the request before `ended` is sent, since the owner may reuse the id at once.
-            requests.withLock { $0[id] = nil }
-            if let turn { turns.ended(turn) }
-            send(end)
-            running.end()
         }
-        requests.withLock { $0[id]?.task = task }
+        request.started(task)
+    }
+
+    private func finish(_ request: OpenRequest, with event: ServeEvent) {
+        // Forget the request before `ended` is sent, since the owner may reuse the id at once.
+        requests.withLock { $0[request.id] = nil }
+        if let turn = request.turn { turns.ended(turn) }
+        send(event)
+        running.end()
+    }
+
+    /// One timer serves all young holds. It knows them by id, so that it does not keep those alive that have ended.
+    private func awaitMaturity(of id: Int64) {
+        let isFirst = youngHolds.withLock { ids in
+            ids.append(id)
+            return ids.count == 1
+        }
+        guard isFirst else { return }
+        timers.schedule(at: clock.now.advanced(by: ServedHold.youth)) { [self] in
+            let ids = youngHolds.withLock { exchange(&$0, with: []) }
+            let open = requests.withLock { requests in ids.compactMap { requests[$0] } }
+            for request in open { request.hold?.mature() }
+        }
     }
 }

@@ -20,8 +20,8 @@ struct ServedJob {
     let start: LeaseClock.Instant
     let session: ServeSession
 
-    /// Holds the lock until the task is cancelled, if the job is due. Returns the event `ended`.
-    func run() async throws -> ServeEvent {
+    /// Waits for the lock, if the job is due.
+    func run() async throws -> RequestResult {
         let options = LockOptions(ttl: request.lock.ttl, label: request.lock.label)
         let lock = session.service.lock(request.lock.name, options: options)
         let marker = try OnceMarker(lock, schedule, request.guarantee)
@@ -29,10 +29,10 @@ struct ServedJob {
         session.turns.pass(turn)
         switch try await lock.awaitTurn(marker, timeout: timeout, options: waitOptions(timeout: timeout)) {
         case .done(let run):
-            return alreadyDone(run)
+            return .ended(alreadyDone(run))
         case .due(let due, let lease):
             do {
-                return try await run(due, marker, lease)
+                return .granted(try await begin(due, marker, lease))
             } catch {
                 await lease.release()
                 throw error
@@ -51,7 +51,7 @@ struct ServedJob {
         return options
     }
 
-    private func run(_ due: OnceMarker.DueRun, _ marker: OnceMarker, _ lease: Lease) async throws -> ServeEvent {
+    private func begin(_ due: OnceMarker.DueRun, _ marker: OnceMarker, _ lease: Lease) async throws -> ServedHold {
         if due.lead > .zero {
             session.warn(
                 "\"\(lease.name)\" starts \(due.lead.ageText) before its period; upgrade the client, so that it waits"
@@ -66,14 +66,23 @@ struct ServedJob {
         var grant = ServeEvent.Grant(of: [lease])
         grant.periodStart = due.period.map { schedule.localText(of: $0.start) }
         grant.periodEnd = due.period.map { schedule.localText(of: $0.end) }
-        var hold = ServedHold(
+        return ServedHold(
             id: id,
             name: lease.name,
             leases: LeaseGroup(leases: [lease]),
+            grant: grant,
             holdAtMost: request.holdAtMost,
-            session: session
+            session: session,
+            ending: { hold in await finish(hold, due, marker, lease) }
         )
-        await hold.keep(reporting: grant)
+    }
+
+    /// Records the outcome, and releases the lock. Returns the event `ended`.
+    private func finish(_ hold: ServedHold, _ due: OnceMarker.DueRun, _ marker: OnceMarker, _ lease: Lease) async
+        -> ServeEvent
+    {
+        // In a cancelled task, a write of the mark waits for the store no longer than a release does.
+        withUnsafeCurrentTask { $0?.cancel() }
         let hasProtectedWork = hold.loss == nil && lease.state.isValid
         let outcome = hold.isReported ? session.outcome(of: id) : .notStarted
         let markError = await record(outcome, of: due, marker, lease)
@@ -91,8 +100,7 @@ struct ServedJob {
     ) async -> OnceMarkError? {
         switch outcome {
         case .succeeded:
-            // `release` has cancelled this task, so write the mark in another one, which can retry while the lease
-            // lasts.
+            // This task is cancelled, so write the mark in another one, which can retry while the lease lasts.
             return await session.untilClosing { await end(due, code: 0, marker, lease) }
         case .failed:
             return await end(due, code: 1, marker, lease)

@@ -1,7 +1,6 @@
 import DistributedLocks
 
-/// One `acquire` request of `dlock serve`, which holds locks for another process, its "owner": waits for the locks,
-/// reports them, and releases them when the owner's `release` cancels the task.
+/// One `acquire` request of `dlock serve`, which holds locks for another process, its "owner".
 struct ServedRequest {
     let id: Int64
     let acquire: ServeAcquireRequest
@@ -12,37 +11,56 @@ struct ServedRequest {
     let start: LeaseClock.Instant
     let session: ServeSession
 
-    /// Waits and holds until the task is cancelled. Returns the event `ended`.
-    func run() async throws -> ServeEvent {
-        let leases = try await acquireInTurn()
-        let name = acquire.request.name
-        var hold = ServedHold(id: id, name: name, leases: leases, holdAtMost: acquire.holdAtMost, session: session)
-        await hold.keep(reporting: grant(of: leases))
-        return await hold.release()
-    }
-
-    private func acquireInTurn() async throws -> LeaseGroup {
-        let request = acquire.request
-        let locks = try RequestedLocks(request, in: session.service, ttl: request.ttl, label: request.label)
-        guard let turn else { return try await locks.acquire(timeout: request.timeout) }
+    /// Waits for the locks.
+    func run() async throws -> RequestResult {
+        let locks = try requestedLocks()
+        guard let turn else { return granted(try await locks.acquire(timeout: acquire.request.timeout)) }
         let turns = session.turns
-        let timeout = try await turns.wait(for: turn, timeout: request.timeout, since: start)
+        var timeout = acquire.request.timeout
+        if !turn.isImmediate { timeout = try await turns.wait(for: turn, timeout: timeout, since: start) }
         do {
             // The next request may be sent as soon as the store has queued, granted or refused this one.
             let leases = try await locks.acquire(timeout: timeout, onQueued: { _, _ in turns.answered(turn) })
             turns.answered(turn)
-            return leases
-        } catch LockError.busy(let name, let contention) {
-            turns.refused(turn)
-            throw LockError.busy(name, contention)
-        } catch LockError.timedOut(let name, _, let contention) where !turn.isImmediate {
-            // Report the whole wait, including that for the turn.
-            throw LockError.timedOut(name, after: start.duration(to: session.service.clock.now), contention)
+            return granted(leases)
+        } catch {
+            throw failed(turn, with: error)
         }
+    }
+
+    // The next three are not inlined: their variables would be part of the async frame of each request.
+
+    @inline(never)
+    private func requestedLocks() throws -> RequestedLocks {
+        let request = acquire.request
+        return try RequestedLocks(request, in: session.service, ttl: request.ttl, label: request.label)
+    }
+
+    @inline(never)
+    private func granted(_ leases: LeaseGroup) -> RequestResult {
+        let hold = ServedHold(
+            id: id,
+            name: acquire.request.name,
+            leases: leases,
+            grant: grant(of: leases),
+            holdAtMost: acquire.holdAtMost,
+            session: session
+        )
+        return .granted(hold)
+    }
+
+    /// Returns the error for the owner.
+    @inline(never)
+    private func failed(_ turn: RequestTurns.Turn, with error: any Error) -> any Error {
+        if case LockError.busy = error { session.turns.refused(turn) }
+        guard case LockError.timedOut(let name, _, let contention) = error, !turn.isImmediate else { return error }
+        // Report the whole wait, including that for the turn.
+        return LockError.timedOut(name, after: start.duration(to: session.clock.now), contention)
     }
 
     /// The fencing tokens for the owner: one for each name in the order of the request, or one for each resource.
     private func grant(of leases: LeaseGroup) -> ServeEvent.Grant {
+        if acquire.request.isForOneLock { return ServeEvent.Grant(of: leases.leases) }
         let resources = acquire.request.pool.isGiven ? HeldResource.all(in: leases) : nil
         let fenced = resources?.map(\.lease) ?? acquire.request.names.compactMap { leases[$0] }
         return ServeEvent.Grant(of: fenced, resources: resources?.map(\.name))

@@ -6,8 +6,8 @@ struct ServedTerm {
     let request: ExclusiveRequest
     let session: ServeSession
 
-    /// Campaigns and leads until the task is cancelled. Returns the event `ended`.
-    func run() async throws -> ServeEvent {
+    /// Campaigns until it is elected.
+    func run() async throws -> RequestResult {
         let election = session.service.election(request.name, value: request.label, ttl: request.ttl)
         var reportedKind: String?
         let lease = try await election.campaignThroughDenials { error in
@@ -17,9 +17,14 @@ struct ServedTerm {
             reportedKind = kind
             session.warn("the campaign for \"\(request.name)\" has failed, and is retried: \(error)")
         }
-        let leases = LeaseGroup(leases: [lease])
-        var hold = ServedHold(id: id, name: request.name, leases: leases, holdAtMost: nil, session: session)
-        await hold.keep(reporting: ServeEvent.Grant(of: [lease]))
-        return await hold.release()
+        let hold = ServedHold(
+            id: id,
+            name: request.name,
+            leases: LeaseGroup(leases: [lease]),
+            grant: ServeEvent.Grant(of: [lease]),
+            holdAtMost: nil,
+            session: session
+        )
+        return .granted(hold)
     }
 }

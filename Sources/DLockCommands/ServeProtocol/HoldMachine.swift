@@ -38,7 +38,7 @@ struct HoldMachine {
 
     init(holdAtMost: Duration?, at now: LeaseClock.Instant) {
         limit = holdAtMost.map(now.advanced(by:))
-        limitWarning = LossPlan(start: now, holdLimit: limit).nextWake
+        limitWarning = limit.flatMap { LossPlan(start: now, holdLimit: $0).nextWake }
         workEnd = limitWarning
     }
 

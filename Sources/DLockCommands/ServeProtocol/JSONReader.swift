@@ -6,6 +6,9 @@ import DistributedLocks
 struct JSONReader {
     private static var malformed: LockError { .invalid("a request must be one JSON object on one line, in UTF-8") }
 
+    /// Enough for the members of an ordinary request.
+    private static let usualMembers = 6
+
     private let bytes: [UInt8]
     private var position = 0
 
@@ -13,6 +16,11 @@ struct JSONReader {
         var reader = Self(bytes: line)
         guard case .object(let members) = try reader.value(depth: 1), reader.next == nil else { throw malformed }
         return members
+    }
+
+    /// A line feed cannot occur, since it ends the request.
+    static func isSpace(_ byte: UInt8) -> Bool {
+        byte == UInt8(ascii: " ") || byte == UInt8(ascii: "\t") || byte == UInt8(ascii: "\r")
     }
 
     /// Reads one value, and the whitespace around it.
@@ -37,6 +45,7 @@ struct JSONReader {
         try expect("{")
         skipSpace()
         var members: [JSONValue.Member] = []
+        members.reserveCapacity(Self.usualMembers)
         while !take("}") {
             if !members.isEmpty { try expect(",") }
             guard case .string(let name) = try value(depth: depth + 1) else { throw Self.malformed }
@@ -89,14 +98,19 @@ struct JSONReader {
 
     private mutating func string() throws(LockError) -> String {
         try expect("\"")
-        var string = ""
-        while true {
-            let start = position
-            while let next, next >= " ", next != "\"", next != "\\" { position += 1 }
-            string += try text(since: start)
-            if take("\"") { return string }
+        var string = try plainText()
+        while !take("\"") {
             string += try escapes()
+            string += try plainText()
         }
+        return string
+    }
+
+    /// Reads up to the next quote, escape or control character.
+    private mutating func plainText() throws(LockError) -> String {
+        let start = position
+        while let next, next >= " ", next != "\"", next != "\\" { position += 1 }
+        return try text(since: start)
     }
 
     /// Reads all consecutive escapes, since a surrogate pair takes two.
@@ -139,16 +153,18 @@ struct JSONReader {
         guard take(byte) else { throw Self.malformed }
     }
 
-    /// Skips whitespace. A line feed cannot occur, since it ends the request.
     private mutating func skipSpace() {
-        while take(" ") || take("\t") || take("\r") {}
+        while position < bytes.count, Self.isSpace(bytes[position]) { position += 1 }
     }
 
     private func text(since start: Int) throws(LockError) -> String {
-        let part = bytes[start..<position]
-        let text = String(decoding: part, as: UTF8.self)
-        // Decoding replaces invalid UTF-8, so a difference reveals it.
-        guard text.utf8.elementsEqual(part) else { throw Self.malformed }
+        let text = bytes.withUnsafeBufferPointer { line -> String? in
+            let part = UnsafeBufferPointer(rebasing: line[start..<position])
+            // Decoding replaces invalid UTF-8, but is several times faster than the generic validation.
+            if part.allSatisfy(Unicode.ASCII.isASCII) { return String(decoding: part, as: UTF8.self) }
+            return String(validating: part, as: UTF8.self)
+        }
+        guard let text else { throw Self.malformed }
         return text
     }
 }

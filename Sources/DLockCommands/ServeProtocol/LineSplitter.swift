@@ -14,18 +14,24 @@ struct LineSplitter {
         self.limit = limit
     }
 
-    mutating func split(_ bytes: ArraySlice<UInt8>) -> [Line] {
-        var lines: [Line] = []
-        for piece in bytes.split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false) {
-            partial?.append(contentsOf: piece)
-            if let count = partial?.count, count > limit {
-                lines.append(.tooLong)
-                partial = nil
+    /// Appends the lines that end in `bytes`.
+    mutating func split(_ bytes: ArraySlice<UInt8>, into lines: inout [Line]) {
+        bytes.withUnsafeBufferPointer { bytes in
+            var rest = bytes[...]
+            while let end = rest.firstIndex(of: UInt8(ascii: "\n")) {
+                add(UnsafeBufferPointer(rebasing: rest[..<end]), reportingTo: &lines)
+                if let partial { lines.append(.complete(partial)) }
+                partial = []
+                rest = rest[(end + 1)...]
             }
-            guard piece.endIndex < bytes.endIndex else { break }
-            if let partial { lines.append(.complete(partial)) }
-            partial = []
+            add(UnsafeBufferPointer(rebasing: rest), reportingTo: &lines)
         }
-        return lines
+    }
+
+    private mutating func add(_ piece: UnsafeBufferPointer<UInt8>, reportingTo lines: inout [Line]) {
+        partial?.append(contentsOf: piece)
+        guard let count = partial?.count, count > limit else { return }
+        lines.append(.tooLong)
+        partial = nil
     }
 }

@@ -59,19 +59,21 @@ struct RequestFields {
         try require("clock", as: "a number of seconds within 10^12") { $0.asNumber(in: ServeLimits.clock) }
     }
 
-    /// The bytes of each name; there is at least one.
-    mutating func names() throws(LockError) -> [[UInt8]] {
-        try require("names", as: #"an array of 1 to \#(ServeLimits.names) strings or {"hex":"…"}"#) { value in
-            let names = value.asArray { $0.asBytes } ?? []
-            return (1...ServeLimits.names).contains(names.count) ? names : nil
-        }
+    /// There is at least one name.
+    mutating func names() throws(LockError) -> [LockName] {
+        let values = try require("names", as: Self.expectedNames) { $0.asNames }
+        var names: [LockName] = []
+        for value in values { names.append(try value.lockName()) }
+        return names
     }
 
     mutating func singleName() throws(LockError) -> LockName {
-        let names = try names()
-        guard names.count == 1 else { throw .invalid(#""names" must have exactly one name in this request"#) }
-        return try LockName(bytes: names[0])
+        let values = try require("names", as: Self.expectedNames) { $0.asNames }
+        guard values.count == 1 else { throw .invalid(#""names" must have exactly one name in this request"#) }
+        return try values[0].lockName()
     }
+
+    private static var expectedNames: String { #"an array of 1 to \#(ServeLimits.names) strings or {"hex":"…"}"# }
 
     /// `convert` returns `nil` for a bad value.
     private mutating func read<Value>(
@@ -99,8 +101,19 @@ struct RequestFields {
 extension JSONValue {
     fileprivate var asString: String? { if case .string(let text) = self { text } else { nil } }
 
-    fileprivate var asBytes: [UInt8]? {
-        if let asString { return Array(asString.utf8) }
+    /// The elements of an array, if each is a string or has hexadecimal bytes.
+    fileprivate var asNames: [JSONValue]? {
+        guard case .array(let values) = self, (1...ServeLimits.names).contains(values.count) else { return nil }
+        return values.allSatisfy { $0.asString != nil || $0.asHexadecimalBytes != nil } ? values : nil
+    }
+
+    /// For an element of ``asNames``.
+    fileprivate func lockName() throws(LockError) -> LockName {
+        if let asString { return try LockName(asString) }
+        return try LockName(bytes: asHexadecimalBytes ?? [])
+    }
+
+    private var asHexadecimalBytes: [UInt8]? {
         guard case .object(let members) = self, members.map(\.name) == ["hex"] else { return nil }
         guard let hex = members[0].value.asString else { return nil }
         let digits = hex.compactMap(\.hexDigitValue)

@@ -30,6 +30,16 @@ struct RequestOrder {
             guard sent.isEmpty else { return false }
             return entry.tryMode == nil || releasing.isEmpty
         }
+
+        mutating func add(_ entry: Entry) -> Bool {
+            let isAdmitted = waiting.isEmpty && admits(entry)
+            if isAdmitted {
+                sent.append(entry)
+            } else {
+                waiting.append(entry)
+            }
+            return isAdmitted
+        }
     }
 
     private var lines: [LockName: Line] = [:]
@@ -47,15 +57,7 @@ struct RequestOrder {
 
     /// Returns whether the request may be sent at once.
     mutating func add(_ entry: Entry, for name: LockName) -> Bool {
-        var line = lines.removeValue(forKey: name) ?? Line()
-        let isAdmitted = line.waiting.isEmpty && line.admits(entry)
-        if isAdmitted {
-            line.sent.append(entry)
-        } else {
-            line.waiting.append(entry)
-        }
-        lines[name] = line
-        return isAdmitted
+        lines[name, default: Line()].add(entry)
     }
 
     /// The owner has released or withdrawn an open request.

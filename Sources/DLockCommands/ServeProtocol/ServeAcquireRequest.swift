@@ -2,17 +2,19 @@ import DistributedLocks
 
 /// An `acquire` line that a client has sent to `dlock serve`, parsed into the ``Request`` that the command line uses
 /// too. This type refuses fields that contradict each other; the library checks what depends on the store.
-struct ServeAcquireRequest: Sendable {
-    private(set) var request: Request
+///
+/// It is a class, since each copy of a ``Request`` costs hundreds of instructions.
+final class ServeAcquireRequest: Sendable {
+    let request: Request
     /// How long the locks may be held, even if the client never releases them.
     let holdAtMost: Duration?
     /// The client's clock when it wrote the line, in seconds. Deadlines are reported on that clock.
     let clock: Double
 
     init(_ fields: inout RequestFields) throws(LockError) {
-        var names: [LockName] = []
-        for bytes in try fields.names() { names.append(try LockName(bytes: bytes)) }
-        request = Request(name: names[0], also: Array(names.dropFirst()))
+        let names = try fields.names()
+        var request = Request(name: names[0])
+        if names.count > 1 { request.also = Array(names.dropFirst()) }
         request.wait = try fields.duration("timeout_seconds")
         request.ttl = try fields.positiveDuration("ttl_seconds")
         request.shared = try fields.flag("shared") ?? false
@@ -21,6 +23,7 @@ struct ServeAcquireRequest: Sendable {
         request.pool = try Self.readPool(&fields)
         holdAtMost = try fields.positiveDuration("hold_at_most_seconds")
         clock = try fields.clock()
+        self.request = request
         try validate()
     }
 
@@ -40,8 +43,10 @@ struct ServeAcquireRequest: Sendable {
     }
 
     private func validate() throws(LockError) {
-        let kinds = [request.shared, request.permits != nil, request.pool.isGiven]
-        if kinds.count(where: { $0 }) > 1 { throw .invalid(#""shared", "permits" and "one_of" exclude each other"#) }
+        let isSharedSemaphore = request.shared && request.permits != nil
+        if isSharedSemaphore || request.pool.isGiven && !request.isExclusive {
+            throw .invalid(#""shared", "permits" and "one_of" exclude each other"#)
+        }
         if request.pool.isGiven, !request.also.isEmpty { throw .invalid("a pool has exactly one name") }
     }
 }

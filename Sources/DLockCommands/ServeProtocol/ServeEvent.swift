@@ -54,78 +54,92 @@ enum ServeEvent: Equatable, Sendable {
         }
     }
 
-    /// The event as a line of JSON. Only texts that may need escapes go through ``JSONValue``, which is too slow to use
-    /// for the two events that every lock causes.
-    var line: String {
+    private var name: StaticString {
         switch self {
-        case .hello(let isDefaultStore, let lifetime):
-            Self.helloLine(isDefaultStore: isDefaultStore, lifetime: lifetime)
-        case .waiting(let id, let time):
-            #"{"event":"waiting","id":\#(id),"seconds":\#(time / .seconds(1))}\#n"#
-        case .held(let id, let grant, let deadline):
-            #"{"event":"held","id":\#(id)\#(grant.fields)\#(deadline?.fields ?? "")}\#n"#
-        case .renewed(let id, let deadline):
-            #"{"event":"renewed","id":\#(id)\#(deadline.fields)}\#n"#
-        case .lost(let id, let failure):
-            #"{"event":"lost","id":\#(id)\#(failure.explanation)}\#n"#
-        case .released(let id):
-            #"{"event":"released","id":\#(id)}\#n"#
-        case .ended(let id, let failure, isPending: false):
-            #"{"event":"ended","id":\#(id)\#(failure?.fields ?? "")}\#n"#
-        case .ended(let id, let failure, isPending: true):
-            #"{"event":"ended","id":\#(id)\#(failure?.fields ?? ""),"pending":true}\#n"#
-        case .answered(let id, let answer):
-            #"{"event":"ended","id":\#(id),"\#(answer.name)":\#(answer.value.line)}\#n"#
-        case .error(let failure):
-            #"{"event":"error"\#(failure.fields)}\#n"#
-        case .warning(let message):
-            #"{"event":"warning"\#(field("message", printable(message)))}\#n"#
+        case .hello: "hello"
+        case .waiting: "waiting"
+        case .held: "held"
+        case .renewed: "renewed"
+        case .lost: "lost"
+        case .released: "released"
+        case .ended, .answered: "ended"
+        case .error: "error"
+        case .warning: "warning"
         }
     }
 
-    private static func helloLine(isDefaultStore: Bool, lifetime: StoreCapabilities.Lifetime) -> String {
+    /// Writes the event as a line of JSON.
+    func write(to line: inout JSONLineWriter) {
+        line.begin(event: name)
+        if let id { line.add("id", id: id) }
+        switch self {
+        case .hello(let isDefaultStore, let lifetime):
+            for member in Self.hello(isDefaultStore: isDefaultStore, lifetime: lifetime) { line.add(member) }
+        case .waiting(_, let time):
+            line.add("seconds", seconds: time / .seconds(1))
+        case .held(_, let grant, let deadline):
+            grant.write(to: &line)
+            deadline?.write(to: &line)
+        case .renewed(_, let deadline):
+            deadline.write(to: &line)
+        case .lost(_, let failure):
+            failure.writeExplanation(to: &line)
+        case .released:
+            break
+        case .ended(_, let failure, let isPending):
+            failure?.write(to: &line)
+            if isPending { line.add("pending", value: .boolean(true)) }
+        case .answered(_, let answer):
+            line.add(answer)
+        case .error(let failure):
+            failure.write(to: &line)
+        case .warning(let message):
+            line.add("message", text: printable(message))
+        }
+        line.end()
+    }
+
+    private static func hello(isDefaultStore: Bool, lifetime: StoreCapabilities.Lifetime) -> [JSONValue.Member] {
         var sessionSeconds: JSONValue?
         if case .session(let timeout) = lifetime {
             sessionSeconds = .integer(Int64((timeout / .seconds(1)).rounded(.up)))
         }
-        let hello = JSONValue.object([
-            "event": .string("hello"),
+        return JSONValue.members([
             "protocol": .integer(1),
             "version": .string(VersionText.version),
             "default_store": isDefaultStore ? .boolean(true) : nil,
             "session_seconds": sessionSeconds,
             "ops": .array(ServeRequest.Operation.allCases.map { .string($0.rawValue) }),
         ])
-        return hello.line + "\n"
     }
-}
-
-// Each field begins with its comma.
-
-private func field(_ name: String, _ text: String?) -> String {
-    guard let text else { return "" }
-    return #","\#(name)":\#(JSONValue.string(text).line)"#
 }
 
 extension ServeEvent.Grant {
-    fileprivate var fields: String {
-        var fields = #","tokens":[\#(list(tokens))],"guard_tokens":[\#(list(guardTokens))]"#
-        if let resources { fields += #","resources":"# + JSONValue.array(resources.map(JSONValue.string)).line }
-        fields += field("period_start", periodStart)
-        fields += field("period_end", periodEnd)
-        return fields
-    }
-
-    private func list(_ tokens: [FencingToken]) -> String {
-        tokens.map { "\"\($0.rawValue)\"" }.joined(separator: ",")
+    fileprivate func write(to line: inout JSONLineWriter) {
+        line.add("tokens", tokens: tokens)
+        line.add("guard_tokens", tokens: guardTokens)
+        if let resources { line.add("resources", value: .array(resources.map(JSONValue.string))) }
+        line.add("period_start", text: periodStart)
+        line.add("period_end", text: periodEnd)
     }
 }
 
 extension ServeEvent.Deadline {
-    fileprivate var fields: String { #","deadline":\#(seconds),"reason":"\#(reason.protocolWord)""# }
+    fileprivate func write(to line: inout JSONLineWriter) {
+        line.add("deadline", seconds: seconds)
+        line.add("reason", word: reason.protocolWord)
+    }
 }
 
 extension ServeFailure {
-    fileprivate var fields: String { field("error", kind) + explanation + field("url_problem", urlProblem) }
-    fileprivate var explanation: String { field("reason", reason) + field("message", message) }
+    fileprivate func write(to line: inout JSONLineWriter) {
+        line.add("error", word: kind)
+        writeExplanation(to: &line)
+        line.add("url_problem", text: urlProblem)
+    }
+
+    fileprivate func writeExplanation(to line: inout JSONLineWriter) {
+        line.add("reason", text: reason)
+        line.add("message", text: message)
+    }
 }

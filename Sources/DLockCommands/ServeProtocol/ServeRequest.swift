@@ -24,13 +24,19 @@ enum ServeRequest: Sendable {
         case acquire, release, clock, once, lead, status, connect
     }
 
+    /// Whether opening the request reads the system's time zone database, which can block.
+    var readsTimeZone: Bool {
+        guard case .once(_, let once) = self, case .calendar = once.slots else { return false }
+        return true
+    }
+
     /// `nil` for an empty line.
     init?(_ line: LineSplitter.Line) {
         guard case .complete(let bytes) = line else {
             self = .bad(id: nil, message: "a request has at most \(ServeLimits.lineBytes) bytes")
             return
         }
-        if bytes.allSatisfy(" \t\r".utf8.contains) { return nil }
+        if bytes.allSatisfy(JSONReader.isSpace) { return nil }
         var id: Int64?
         do {
             var fields = try RequestFields(bytes)

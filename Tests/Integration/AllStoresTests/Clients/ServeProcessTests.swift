@@ -35,8 +35,89 @@ import Testing
         }
     }
 
-    @Test func `Bad and overlong lines get errors, and end no hold`() async throws {
-        try await ClientScene.with(.folder) { scene in
+    /// The flood has locks, jobs in a time zone, bad lines and long ones.
+    @Test func `A short lease survives a flood of requests whose answers nobody reads`() async throws {
+        try await ClientScene.with(.redis) { scene in
+            let program = LanguageClient.python.running("\(LanguageClient.peers)/flooder.py")
+            let arguments = [CommandLineTool.path, "\(ClientScene.shortLease / .seconds(1))"]
+            let owner = try PeerProcess(["env", "DLOCK_STORE=\(scene.url)"] + program + arguments)
+            try await owner.line("held")
+            try await Task.sleep(for: ClientScene.shortLease)
+            try await scene.expectBusy("first")
+            owner.send()
+            #expect(try await owner.line("result") == "complete")
+            try await owner.finished()
+        }
+    }
+
+    /// A named pipe that is open for both directions is the owner's end too.
+    @Test func `The event loop reads a socket, and leaves the flags of a named pipe alone`() async throws {
+        try await ClientScene.with(.redis) { scene in
+            let folder = try TemporaryFolder()
+            let script = #"exec 4<&0; mkfifo "$PIPE"; exec 3<>"$PIPE"; cat <&4 >&3 & "$DLOCK" serve <&3 & wait"#
+            let onSocket = try ServeProcess(scene.url)
+            let onPipe = try ServeProcess(scene.url, script: script, environment: ["PIPE": folder.file("pipe")])
+            try await onSocket.release(onSocket.hold(["job"]))
+            try await onPipe.release(onPipe.hold(["job"]))
+            let child = try await Descendant("dlock", of: onPipe.process.pid)
+            #expect(try inputFlags(of: onSocket.process.pid) & O_NONBLOCK != 0)
+            #expect(try inputFlags(of: child.pid) & O_NONBLOCK == 0)
+            try await onSocket.close()
+            onPipe.process.closeInput()
+            try await onPipe.process.kill()
+            try await child.waitForEnd()
+        }
+    }
+
+    private func inputFlags(of pid: Int32) throws -> Int32 {
+        let lines = String(decoding: Descriptors.contents("/proc/\(pid)/fdinfo/0"), as: UTF8.self).split(
+            separator: "\n"
+        )
+        let flags = try #require(lines.first { $0.hasPrefix("flags:\t") }?.dropFirst(7))
+        return try #require(Int32(flags, radix: 8))
+    }
+
+    /// `dlock serve` is stopped meanwhile, so that it finds the line and the end together.
+    @Test(arguments: [TestedStore.folder, .redis], [false, true])
+    func `The outcome of a job is recorded if it is the owner's last line`(_ store: TestedStore, ownerDies: Bool)
+        async throws
+    {
+        try await ClientScene.with(store) { scene in
+            let serve = try ServeProcess(scene.url, script: ServeProcess.belowShell)
+            try await serve.hold(["job"], ["op": "once", "slot": "v1"])
+            let child = try await Descendant("dlock", of: serve.process.pid)
+            try await child.pause()
+            // More than one read, and more lines than the event loop handles.
+            serve.process.send(String(repeating: "\n", count: 50_000) + #"{"op":"release","id":1,"outcome":"failed"}"#)
+            if ownerDies {
+                try await serve.process.kill()
+            } else {
+                serve.process.closeInput()
+            }
+            child.resume()
+            try await child.waitForEnd()
+            #expect(try await scene.service.lock("job").lastRun()?.end?.code == 1)
+        }
+    }
+
+    @Test(arguments: [nil, "no-pidfd.c"])
+    func `The owner's death ends the reading on the event loop`(preloaded: String?) async throws {
+        let library = try await blocking { try preloaded.map(PreloadedLibrary.init) }
+        defer { withExtendedLifetime(library) {} }
+        try await ClientScene.with(.redis) { scene in
+            let environment = library?.environment ?? [:]
+            let serve = try ServeProcess(scene.url, script: ServeProcess.belowShell, environment: environment)
+            try await serve.hold(["job"])
+            let child = try await Descendant("dlock", of: serve.process.pid)
+            try await serve.process.kill()
+            try await child.waitForEnd()
+            try await scene.takeTurn("job")
+        }
+    }
+
+    @Test(arguments: [TestedStore.folder, .redis])
+    func `Bad and overlong lines get errors, and end no hold`(_ store: TestedStore) async throws {
+        try await ClientScene.with(store) { scene in
             let serve = try ServeProcess(scene.url)
             let id = try await serve.hold(["job"])
             let release = #"{"op":"release","id":\#(id)}"#

@@ -18,8 +18,8 @@ struct EventOutputTests {
             backlog.append(event)
         }
         let kept = [renewal(1, 20), renewal(2, 1), .ended(id: 1, nil), renewal(1, 3)]
-        #expect(backlog.text == kept.map(\.line).joined())
-        #expect(backlog.byteCount == backlog.text.utf8.count)
+        #expect(backlog.bytes == Array(kept.map(\.line).joined().utf8))
+        #expect(backlog.byteCount == backlog.bytes.count)
     }
 
     @Test func `A full pipe blocks no sender, and the latest events arrive in order`() async throws {

@@ -40,6 +40,8 @@ struct ServeRequestTests {
         (#""names":["a"],"hold_at_most_seconds":0"#, "hold_at_most_seconds"),
         (#""names":["a"],"permits":1.5"#, "permits"),
         (#""names":["a"],"permits":2,"shared":true"#, "exclude each other"),
+        (#""names":["a"],"permits":2,"one_of":["0"]"#, "exclude each other"),
+        (#""names":["a"],"shared":true,"one_of":["0"]"#, "exclude each other"),
         (#""names":["a"],"one_of":[]"#, "at least one"),
         (#""names":["a"],"pick":"last","one_of":["0"]"#, "first or random"),
         (#""names":["a"],"count":1"#, "one_of"),
@@ -122,8 +124,20 @@ struct ServeRequestTests {
 
     @Test func `A line that is too long is reported once, and the next one is read`() {
         var splitter = LineSplitter(limit: 2)
-        #expect(splitter.split(ArraySlice("ab\nabc".utf8)) == [.complete([97, 98]), .tooLong])
-        #expect(splitter.split(ArraySlice("defg\na".utf8)) == [])
-        #expect(splitter.split(ArraySlice("\n".utf8)) == [.complete([97])])
+        func split(_ text: String) -> [LineSplitter.Line] {
+            var lines: [LineSplitter.Line] = []
+            splitter.split(ArraySlice(text.utf8), into: &lines)
+            return lines
+        }
+        #expect(split("ab\nabc") == [.complete([97, 98]), .tooLong])
+        #expect(split("defg\na") == [])
+        #expect(split("\n") == [.complete([97])])
+    }
+
+    /// A stray continuation byte, an overlong form, a surrogate, and a sequence that the quote cuts short.
+    @Test(arguments: [[0x80], [0xC0, 0xAF], [0xED, 0xA0, 0x80], [0x61, 0xE2, 0x82]] as [[UInt8]])
+    func `A string that is not UTF-8 is refused`(bytes: [UInt8]) {
+        let line = Array(#"{"a":""#.utf8) + bytes + Array(#""}"#.utf8)
+        #expect(throws: LockError.self) { try JSONReader.members(of: line) }
     }
 }

@@ -24,6 +24,7 @@ final class ServeScene: Sendable {
     /// Another client of the same store, without faults.
     let rival: LockService
     private let log = Log()
+    private let input = Mutex(RequestLines())
 
     /// `limit` is the most open requests, and `tokenOffset` is added to the store's fencing tokens.
     init(
@@ -55,8 +56,12 @@ final class ServeScene: Sendable {
     /// The owner's clock in seconds. It is ahead of the session's, so a deadline on the wrong clock shows.
     var ownerTime: Double { 1_000 + clock.now.offset.seconds }
 
-    func send(_ line: String) {
-        if let request = ServeRequest(.complete(Array(line.utf8))) { session.receive(request) }
+    /// Sends lines as the store's event loop reads them, and then a thread.
+    func send(_ lines: String) {
+        input.withLock { input in
+            if input.receiveQuick(adding: ArraySlice("\(lines)\n".utf8), session.receive) { return }
+            input.receiveAll(adding: [], session.receive)
+        }
     }
 
     func acquire(_ id: Int64, _ fields: String = #""names":["a"]"#) {
@@ -83,7 +88,7 @@ final class ServeScene: Sendable {
     /// Whether the owner may still rely on the lock of this request.
     func isWithinDeadline(_ id: Int64) -> Bool { (deadline(of: id)?.seconds ?? 0) > ownerTime }
 
-    /// Expects one `ended` for each id, and no event of that id after it.
+    /// Expects one `ended` for each id, and no event of that id after it. The others come at most once, in their order.
     func expectOneEnd(ofEach ids: Range<Int64>) throws {
         var ended: [Int64] = []
         for event in events {
@@ -92,6 +97,10 @@ final class ServeScene: Sendable {
             if event.line.hasPrefix(#"{"event":"ended""#) { ended.append(id) }
         }
         #expect(ended.sorted() == Array(ids))
+        for id in ids {
+            let words = story(of: id).dropLast().drop { $0 == "waiting" }.map { $0.prefix { $0 != " " } }
+            #expect(["held", "lost", "released"].starts(with: words), "\(id): \(story(of: id))")
+        }
     }
 
     /// The events of an id in words, without renewals. The id `nil` selects errors that belong to no request.

@@ -1,8 +1,8 @@
-import DistributedLocks
 import DistributedLocksTesting
 import Testing
 
 @testable import DLockCommands
+@testable import DistributedLocks
 
 /// `dlock serve` holds locks for a client process, its owner, and tells it until when it may rely on each. That
 /// deadline must come a safety margin before the store can free the lock, and each request must end exactly once.
@@ -132,6 +132,55 @@ struct ServeSessionTests {
         await scene.session.close()
     }
 
+    @Test func `Holds that end at once share one timer`() async throws {
+        let scene = ServeScene()
+        for id in Int64(0)..<20 {
+            scene.acquire(id)
+            #expect(await scene.reaches("held", for: id))
+            scene.release(id)
+            #expect(await scene.reaches("held", "ended", for: id))
+        }
+        #expect(scene.session.timers.entryCount == 1)
+        await scene.clock.advance(by: ServedHold.youth)
+        #expect(scene.session.timers.entryCount == 0)
+        await scene.session.close()
+    }
+
+    @Test func `A limit that comes before the shared timer is reported in time`() async throws {
+        let scene = ServeScene(lifetime: .process)
+        scene.acquire(1, #""names":["a"],"hold_at_most_seconds":0.06"#)
+        #expect(await scene.reaches("held", for: 1))
+        await scene.clock.advance(by: .milliseconds(40))
+        #expect(scene.story(of: 1) == ["held", "lost held_too_long"])
+        await scene.clock.advance(by: .milliseconds(20))
+        #expect(await scene.reaches("held", "lost held_too_long", "released", for: 1))
+        await scene.session.close()
+    }
+
+    @Test func `A hold that has ended leaves no timer, and sends nothing under its reused id`() async throws {
+        let scene = ServeScene()
+        scene.acquire(1, #""names":["a"],"hold_at_most_seconds":9"#)
+        await scene.clock.advance(by: .seconds(1))
+        scene.release(1)
+        #expect(await scene.reaches("held", "ended", for: 1))
+        scene.acquire(1)
+        await scene.clock.advance(by: .seconds(20))
+        #expect(scene.story(of: 1) == ["held", "ended", "held"])
+        scene.release(1)
+        await scene.clock.advance(by: .seconds(20))
+        #expect(scene.session.timers.entryCount == 0)
+        await scene.session.close()
+    }
+
+    @Test func `The loss of a pool's own entry is reported at once`() async throws {
+        let scene = ServeScene(lifetime: .process)
+        scene.acquire(1, #""names":["p"],"one_of":["0"]"#)
+        #expect(await scene.reaches("held", for: 1))
+        _ = try await scene.rival.forceRelease("p")
+        #expect(await scene.clock.settle { scene.story(of: 1).contains("lost revoked") })
+        await scene.session.close()
+    }
+
     @Test func `The safety margin of a short lease is a fifth of its TTL`() {
         let start = LeaseClock.Instant(offset: .zero)
         var owner = OwnerClock()
@@ -165,7 +214,12 @@ struct ServeSessionTests {
             (name: "c", fields: #""names":["c"],"permits":2"#),
             (name: "p", fields: #""names":["p"],"one_of":["0","1"]"#),
         ]
-        let options = ["", #","timeout_seconds":0"#, #","timeout_seconds":2"#, #","hold_at_most_seconds":2"#]
+        let options = [
+            "", #","timeout_seconds":0"#, #","timeout_seconds":2"#, #","hold_at_most_seconds":2"#,
+            #","hold_at_most_seconds":0.09"#,
+            // The event loop leaves so long a line to a thread.
+            String(repeating: " ", count: RequestLines.quickLineBytes),
+        ]
         var random = SeededGenerator(seed: seed)
         let scene = ServeScene()
         var rates = FaultRates()
@@ -177,12 +231,26 @@ struct ServeSessionTests {
         let ids: Range<Int64> = 0..<40
         for id in ids {
             let kind = try #require(kinds.randomElement(using: &random))
-            scene.acquire(id, kind.fields + #","ttl_seconds":3"# + options[.random(in: 0..<4, using: &random)])
+            scene.acquire(
+                id,
+                kind.fields + #","ttl_seconds":3"# + options[.random(in: options.indices, using: &random)]
+            )
             open.append((id, kind.name))
+            // A release before the grant, right after it, or while the hold has no timer of its own yet.
+            if Int.random(in: 0..<4, using: &random) == 0 {
+                if let age = [nil, 0, 50, 100][.random(in: 0..<4, using: &random)] {
+                    await scene.clock.advance(by: .milliseconds(age))
+                }
+                scene.release(open.removeLast().id)
+            }
             if open.count > 5 { scene.release(open.remove(at: .random(in: open.indices, using: &random)).id) }
             await scene.clock.advance(by: .milliseconds(Int.random(in: 0...800, using: &random)))
             for (id, name) in open where scene.isWithinDeadline(id) {
                 #expect(try await scene.holders(of: name).map(\.token).contains(scene.grant(of: id)?.tokens.first))
+            }
+            // Each hold has its timer: a deadline that has passed is followed by `lost`.
+            for (id, _) in open where scene.deadline(of: id).map({ $0.seconds + 0.01 < scene.ownerTime }) == true {
+                #expect(scene.story(of: id).count > 1)
             }
         }
         async let closed: Void = scene.session.close()
@@ -191,5 +259,6 @@ struct ServeSessionTests {
         try scene.expectOneEnd(ofEach: ids)
         #expect(ids.contains { scene.grant(of: $0) != nil })
         #expect(scene.session.turns.isEmpty)
+        for kind in kinds { #expect(try await scene.holders(of: kind.name).isEmpty) }
     }
 }

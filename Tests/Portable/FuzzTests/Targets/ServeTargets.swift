@@ -7,8 +7,12 @@ extension FuzzTarget {
         let input = bytes + [UInt8(ascii: "\n")]
         var whole = LineSplitter(limit: 400)
         var bytewise = whole
-        let lines = whole.split(input[...])
-        try require(input.flatMap { bytewise.split([$0]) } == lines, "lines do not depend on the size of reads")
+        var lines: [LineSplitter.Line] = []
+        var linesOfBytes: [LineSplitter.Line] = []
+        whole.split(input[...], into: &lines)
+        for byte in input { bytewise.split([byte], into: &linesOfBytes) }
+        try require(linesOfBytes == lines, "lines do not depend on the size of reads")
+        try checkTurns(of: input)
         for line in lines {
             switch ServeRequest(line) {
             case .acquire(let id, let acquire):
@@ -24,14 +28,53 @@ extension FuzzTarget {
                 try checkPeriods(of: once)
             case .lead(let id, _), .status(let id, _), .connect(let id, _):
                 try require(ServeLimits.ids.contains(id), "an id is within its limits")
-            case .bad(_, let message):
-                let answer = ServeEvent.error(ServeFailure(LockError.invalid(message))).line
-                try require(answer.utf8.count { $0 < 0x20 } == 1, "an error is one line without control characters")
-                _ = try JSONReader.members(of: Array(answer.utf8.dropLast()))
+            case .bad(let id, let message):
+                try checkAnswer(id: id ?? 0, ServeFailure(LockError.invalid(message)))
             case .release, .clock, nil:
                 break
             }
         }
+    }
+
+    /// The event loop and a thread share the input, in reads whose size is the first byte.
+    private static func checkTurns(of input: [UInt8]) throws {
+        var alone = RequestLines()
+        var expected: [String] = []
+        alone.receiveAll(adding: input[...]) { expected.append(summary(of: $0)) }
+
+        var shared = RequestLines()
+        var received: [String] = []
+        let size = Int(input[0]) + 1
+        for start in stride(from: 0, to: input.count, by: size) {
+            var onLoop: [ServeRequest] = []
+            let isDone = shared.receiveQuick(adding: input[start...].prefix(size)) { onLoop.append($0) }
+            try require(!onLoop.contains(where: \.readsTimeZone), "the event loop reads no time zone")
+            received += onLoop.map(summary)
+            if !isDone { shared.receiveAll(adding: []) { received.append(summary(of: $0)) } }
+        }
+        try require(received == expected, "each request arrives once and in order, whoever reads it")
+    }
+
+    private static func summary(of request: ServeRequest) -> String {
+        switch request {
+        case .acquire(let id, let acquire): "acquire \(id) \(acquire.request.names)"
+        case .once(let id, let once): "once \(id) \(once.lock.name)"
+        case .lead(let id, let lead): "lead \(id) \(lead.name)"
+        case .status(let id, let name): "status \(id) \(name)"
+        case .connect(let id, _): "connect \(id)"
+        case .release(let id, _): "release \(id)"
+        case .clock(let seconds): "clock \(seconds)"
+        case .bad(_, let message): message
+        }
+    }
+
+    private static func checkAnswer(id: Int64, _ failure: ServeFailure) throws {
+        var writer = JSONLineWriter()
+        ServeEvent.ended(id: id, failure).write(to: &writer)
+        try require(writer.bytes.count { $0 < 0x20 } == 1, "an error is one line without control characters")
+        let values = try JSONReader.members(of: writer.bytes.dropLast()).map(\.value)
+        let expected: [JSONValue] = [.string("ended"), .integer(id), .string("invalid"), .string(failure.message)]
+        try require(values == expected, "a client reads what was written")
     }
 
     private static func checkPeriods(of once: OnceRequest) throws {
