@@ -80,7 +80,7 @@ class Child:
 
         After an exception, call `give_up`. After NotSentError, the request may go to another child instead.
         """
-        self._connection.locked(self._send_request, request)
+        self._connection.locked(self._submit_from_thread, request)
         self._threads.wait(request)
         if request.answer is None and not self._connection.is_fresh(request):
             request.raise_error()
@@ -89,7 +89,7 @@ class Child:
     async def acquire_async(self, request: Request) -> None:
         """After an exception the caller must call `give_up`."""
         request.bind(asyncio.current_task())
-        self._connection.locked(self._submit, request)
+        self._connection.locked(self._submit_from_task, request)
         await self._tasks.wait(request)
         if request.answer is None and not self._connection.is_fresh(request):
             while not self._verify(request, self._connection.can_lock()):
@@ -97,11 +97,11 @@ class Child:
             request.raise_error()
         request.bind(None)  # A lease outlives its task and its loop.
 
-    def _send_request(self, request: Request) -> None:
+    def _submit_from_thread(self, request: Request) -> None:
         self._connection.send_request(request)
         self._threads.wait_briefly()
 
-    def _submit(self, request: Request) -> None:
+    def _submit_from_task(self, request: Request) -> None:
         self._connection.submit(request)
         self._tasks.flush_soon()
 

@@ -52,9 +52,7 @@ class Client:
         """Waits for the grant or the answer. `result` runs where an interrupt still withdraws the request."""
         child = self._child_for(request, blocks_thread=True)
         try:
-            try:
-                child.acquire(request)
-            except NotSentError:
+            if not _try_child(child, request):
                 child = self._child_for(request, blocks_thread=True)
                 child.acquire(request)
             self._warn_of_store(child, request)
@@ -127,6 +125,15 @@ class Client:
             child.close_soon()
             raise
         return child
+
+
+def _try_child(child: Child, request: Request) -> bool:
+    """Returns False if the request needs a new child. A retry inside `except` would give its errors a private cause."""
+    try:
+        child.acquire(request)
+    except NotSentError:
+        return False
+    return True
 
 
 def _start_failure(error: OSError | RuntimeError) -> DlockError:

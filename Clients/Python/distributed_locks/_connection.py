@@ -112,7 +112,9 @@ class Connection:
             self._queue(self._first_line(request))
 
     def send_request(self, request: Request) -> None:
-        """Submits and flushes. Raises NotSentError if the program has closed the child's input."""
+        """Submits and flushes. Raises NotSentError if the child has ended, or the program has closed its input."""
+        if self.ready and self.failure is not None and not self.closing:
+            raise NotSentError(str(self.failure))  # Another thread has noticed that since `takes_requests`.
         self.submit(request)
         if not request.waiting:
             return
@@ -121,8 +123,7 @@ class Connection:
                 self.wake_monitor()
         except DescriptorLost:
             self._forget(request)
-            self._stop_sending()
-            self._lose_channel()
+            self._lose_input()
             raise NotSentError(_CHANNEL_FAILURE) from None
 
     def become_ready(self) -> None:
@@ -310,9 +311,12 @@ class Connection:
         try:
             return self.channel.flush()
         except DescriptorLost:
-            self._stop_sending()
-            self._lose_channel()
+            self._lose_input()
             return True
+
+    def _lose_input(self) -> None:
+        self._stop_sending()
+        self._lose_channel()
 
     def _stop_sending(self) -> None:
         self._child_reads = False

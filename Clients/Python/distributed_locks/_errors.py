@@ -77,7 +77,7 @@ class DlockError(LockError):
 
 
 class NotSentError(DlockError):
-    """The program has closed the way to dlock. The request is unchanged, so a new dlock can take it."""
+    """dlock has ended, or the program has closed its input. The request is unchanged, so a new dlock can take it."""
 
 
 class LocksClosedError(LockError):

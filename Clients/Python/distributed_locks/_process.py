@@ -5,13 +5,15 @@ A fork from C, as in uWSGI, runs no hook. So each step begins with a comparison 
 
 from __future__ import annotations
 
-import mmap
 import sys
 import weakref
 from os import getpid, register_at_fork
-from typing import Protocol
+from typing import TYPE_CHECKING, Protocol
 
 from ._green import native_mutex
+
+if TYPE_CHECKING:
+    import mmap
 
 _MADV_WIPEONFORK = 18  # Linux: each fork finds the memory filled with zeros.
 _INVALID_ADVICE = -1
@@ -61,9 +63,11 @@ def _mark_until_fork() -> mmap.mmap | bytes:
     if sys.platform != "linux":
         return _NO_MARK
     try:
+        import mmap
+
         mark = mmap.mmap(-1, 1, mmap.MAP_PRIVATE)
         mark.madvise(_MADV_WIPEONFORK)
-    except OSError:
+    except Exception:  # Also a Python without this module, or an audit hook that refuses. The mark only saves time.
         return _NO_MARK
     try:
         mark.madvise(_INVALID_ADVICE)  # An emulator that accepts this may ignore all advice.

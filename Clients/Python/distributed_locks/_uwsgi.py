@@ -102,13 +102,13 @@ class MasterChild(Child):
         self._monitor.pause()
         return ends_now
 
-    def _send_request(self, request: Request) -> None:
-        super()._send_request(request)
+    def _submit_from_thread(self, request: Request) -> None:
+        super()._submit_from_thread(request)
         self._monitor.resume()  # Not earlier: after NotSentError, nobody would pause the thread again.
 
-    def _submit(self, request: Request) -> None:
+    def _submit_from_task(self, request: Request) -> None:
         self._monitor.resume()
-        super()._submit(request)
+        super()._submit_from_task(request)
 
     def _send_release(self, request: Request, flush: Callable[[], None]) -> bool:
         self._monitor.resume()

@@ -6,6 +6,8 @@ its send and its read, where a signal handler can fork, or reuse a descriptor. `
 They have no periodic poll, and each read counts as current. So only the step itself can notice a change.
 """
 
+import mmap
+import sys
 import textwrap
 
 from .support import LocksTest
@@ -36,7 +38,24 @@ STEP_HELPERS = """
         waiting._readable = types.SimpleNamespace(poll=poll)
 """
 # Each of them leaves the process without a mark that tells of a fork.
-WITHOUT_MARK = ("_process._MADV_WIPEONFORK = -1", "_process._MADV_WIPEONFORK = _process._INVALID_ADVICE = 0")
+WITHOUT_MARK = (
+    "_process._MADV_WIPEONFORK = -1",
+    "_process._MADV_WIPEONFORK = _process._INVALID_ADVICE = 0",
+    "sys.modules['mmap'] = None",
+)
+
+
+def kernel_wipes_at_fork():
+    """Linux flags such memory as "wf"."""
+    if sys.platform != "linux":
+        return False
+    with mmap.mmap(-1, 1, mmap.MAP_PRIVATE) as memory:
+        try:
+            memory.madvise(18)
+            with open("/proc/self/smaps") as mappings:
+                return "wf" in mappings.read().split()
+        except OSError:
+            return False
 
 
 class StepTests(LocksTest):
@@ -44,10 +63,9 @@ class StepTests(LocksTest):
         return super().run_program("".join(map(textwrap.dedent, (HELPERS, STEP_HELPERS, text))))
 
     def test_a_step_checks_the_process_and_each_descriptor_once(self):
-        """Each check is a system call. Unless the kernel wipes memory at a fork ("wf"), the pid is compared after a wait too."""
-        wipes, *steps = self.run_program("""
+        """Each check is a system call. Unless the kernel wipes memory at a fork, the pid is compared after a wait too."""
+        steps = self.run_program("""
             locks.acquire("a").release()
-            print(os.path.exists("/proc/self/smaps") and "wf" in open("/proc/self/smaps").read().split())
             calls = []
 
             def record(owner, attribute, name):
@@ -74,7 +92,7 @@ class StepTests(LocksTest):
             print_calls()
             locks.close()  # At the exit, `recorded` would find its globals cleared.
         """)
-        exchange = "pid,input,output" if wipes == "True" else "pid,input,pid,output"
+        exchange = "pid,input,output" if kernel_wipes_at_fork() else "pid,input,pid,output"
         self.assertEqual(steps, [exchange, "pid,output,input", exchange])
 
     def test_a_fork_from_c_in_the_brief_wait_leaves_the_answer_to_the_parent(self):
@@ -164,6 +182,38 @@ class StepTests(LocksTest):
                 print(outcome(request), outcome(lease.release), is_untouched())
         """)
         self.assertEqual(words, ["ok", "dlock_ended", "True"] * 3)
+
+    def test_a_request_goes_to_a_new_child_if_another_thread_notices_the_reuse_first(self):
+        """That happens between the choice of the child and the send. The retry's error shows nothing of it."""
+        words = self.run_program("""
+            rival = Locks(STORE, dlock=DLOCK).acquire("b")
+            locks.acquire("a").release()
+            take_over_input()
+            child, acquire = locks._child, locks._child.acquire
+
+            def notice_and_acquire(request):
+                child._connection.locked(child._connection.check_input)
+                acquire(request)
+
+            child.acquire = notice_and_acquire
+            try:
+                locks.acquire("b", timeout=0.01)
+            except LockError as error:
+                print(type(error).__name__, error.__context__)
+        """)
+        self.assertEqual(words, ["LockTimeoutError", "None"])
+
+    def test_the_monitor_thread_sends_a_request_that_did_not_fit(self):
+        words = self.run_program("""
+            locks.acquire("a").release()
+            _connection._PROMPT_MILLISECONDS = 0
+            flush = channel().flush
+            channel().flush = lambda: threading.get_ident() != threading.main_thread().ident and flush()
+            locks.acquire("a", ttl=10 * WAIT)
+            print("held")
+            channel().flush = flush
+        """)
+        self.assertEqual(words, ["held"])
 
     def test_a_child_that_is_still_starting_takes_no_request_after_its_input_is_closed(self):
         """Nothing is sent before `hello`, so no send would notice it."""
