@@ -1,4 +1,4 @@
-package import DistributedLocks
+import DistributedLocks
 import NIOCore
 import NIOPosix
 import SystemCLibrary
