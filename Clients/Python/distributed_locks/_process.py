@@ -67,7 +67,7 @@ def _mark_until_fork() -> mmap.mmap | bytes:
 
         mark = mmap.mmap(-1, 1, mmap.MAP_PRIVATE)
         mark.madvise(_MADV_WIPEONFORK)
-    except Exception:  # Also a Python without this module, or an audit hook that refuses. The mark only saves time.
+    except (ImportError, AttributeError, OSError, RuntimeError):  # A small build of Python, a kernel or an audit hook.
         return _NO_MARK
     try:
         mark.madvise(_INVALID_ADVICE)  # An emulator that accepts this may ignore all advice.
