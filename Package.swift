@@ -308,7 +308,8 @@ let integrationTests: [Target] = [
         ],
         exclude: [
             "Chaos/dlock.py", "Clients/Peers", "Preloading/clock.c", "Preloading/darwin-calls.c",
-            "Preloading/no-linux-extras.c", "Preloading/no-pidfd.c", "Preloading/stop-at-launch.c", "Redis/Peers",
+            "Preloading/no-linux-extras.c", "Preloading/no-pidfd.c", "Preloading/no-threads.c",
+            "Preloading/stop-at-launch.c", "Redis/Peers",
             "ZooKeeper/Peers",
         ]
     ),

@@ -26,32 +26,60 @@ final class RequestInput: Sendable {
         self.receive = receive
     }
 
-    /// Returns when all lines that were written before the end have been received.
+    /// Returns when the input has closed or the owner has died. `greet` is called before the first read.
     ///
-    /// - Throws: ``ChildLaunchError`` if the system has no thread left.
-    func read(on loop: (any EventLoopAccess)?) async throws {
-        if let loop, owner.hasInputForEventLoop { await readWhileOwnerLives(on: loop) }
-        // After the loop, this reads what a dead owner has left, or all further input if the loop could not read.
-        let ended = Latch<Void>()
-        let error = BlockingThread.start { [self] in
-            owner.readInput(pausingWhile: isPaused) { bytes in
-                lines.withLock { $0.receiveAll(adding: bytes, receive) }
+    /// - Throws: ``ChildLaunchError`` if the system has no thread left. That happens before `greet`, so no lock is held.
+    func read(on loop: (any EventLoopAccess)?, after greet: @escaping @Sendable () -> Void) async throws {
+        if let loop, owner.hasInputForEventLoop {
+            // The thread outlives an input that closes first. The process exits soon after that.
+            let death = try startThread { [owner] in owner.awaitDeath() }
+            greet()
+            await alternate(with: loop, until: death)
+            // This reads what a dead owner has left, or all further input if the loop could not read.
+            await BlockingThread.perform { [self] in readToEnd() }
+        } else {
+            let end = try startThread { [self] in
+                greet()
+                readToEnd()
             }
-            ended.open(())
+            try await end.value()
         }
-        guard error == 0 else { throw ChildLaunchError.thread(errno: error) }
-        try await ended.value()
     }
 
-    private func readWhileOwnerLives(on loop: any EventLoopAccess) async {
+    /// The latch opens when `work` has returned.
+    private func startThread(_ work: @escaping @Sendable () -> Void) throws -> Latch<Void> {
+        let end = Latch<Void>()
+        let error = BlockingThread.start {
+            work()
+            end.open(())
+        }
+        guard error == 0 else { throw ChildLaunchError.thread(errno: error) }
+        return end
+    }
+
+    private func readToEnd() {
+        owner.readInput(pausingWhile: isPaused) { bytes in
+            lines.withLock { $0.receiveAll(adding: bytes, receive) }
+        }
+        // A last `release` can have the outcome of a job. No new request is opened, since nobody would do its work: a
+        // job would only use up its slot.
+        owner.readRest { bytes in
+            lines.withLock { lines in
+                lines.receiveAll(adding: bytes) { request in
+                    if case .release = request { receive(request) }
+                }
+            }
+        }
+    }
+
+    private func alternate(with loop: any EventLoopAccess, until death: Latch<Void>) async {
         let reading = Task { await alternate(with: loop) }
-        // The thread outlives an input that closes first. The process exits soon after that.
-        let error = BlockingThread.start { [owner] in
-            owner.awaitDeath()
+        let cancelling = Task {
+            try await death.value()
             reading.cancel()
         }
-        if error != 0 { reading.cancel() }
         await reading.value
+        cancelling.cancel()
     }
 
     private func alternate(with loop: any EventLoopAccess) async {

@@ -65,11 +65,12 @@ struct ServeCommand: AsyncParsableCommand {
             warn: warnings.sendWithoutBlocking,
             send: events.send
         )
-        // `hello` must be the first event, so warnings are held back until it is sent.
-        output.send(.hello(isDefaultStore: choice.isDefault, lifetime: opened.store.capabilities.lifetime))
-        warnings.beginEvents()
         let input = RequestInput(from: owner, pausingWhile: { output.isFull }, receive: session.receive)
-        try await input.read(on: loop)
+        try await input.read(on: loop) {
+            // `hello` must be the first event, so warnings are held back until it is sent.
+            output.send(.hello(isDefaultStore: choice.isDefault, lifetime: opened.store.capabilities.lifetime))
+            warnings.beginEvents()
+        }
         warnings.endEvents()
         await session.close()
         events.flush()

@@ -7,8 +7,9 @@ import SystemCLibrary
 /// The locks have to last until the owner closes that input or dies. Both are watched, since a child of the owner can
 /// keep the input open after the owner's death.
 struct ServeOwner: Sendable {
-    /// The most bytes that a pipe can hold, by the default limit of Linux.
-    private static let largestPipe = 1 << 20
+    private static let readSize = 16_384
+    /// Bounds ``readRest(_:)``, since a fork of a dead owner could write for ever. A pipe or socket usually holds less.
+    private static let restBytes = 8 << 20
 
     private let process: dlock_owner
 
@@ -38,14 +39,18 @@ struct ServeOwner: Sendable {
     /// Passes the input to `receive`, and blocks until it has closed or the owner has died. Nothing is read while
     /// `isPaused` is true.
     func readInput(pausingWhile isPaused: () -> Bool, _ receive: (ArraySlice<UInt8>) -> Void) {
-        var buffer = [UInt8](repeating: 0, count: 16_384)
+        var buffer = [UInt8](repeating: 0, count: Self.readSize)
         while pause(while: isPaused) {
             let count = dlock_owner_read(process, &buffer, buffer.count)
             guard count > 0 else { break }
             receive(buffer[..<count])
         }
-        // The last lines can have the outcome of a job. A fork of a dead owner could write for ever, so this is bounded.
-        var allowance = Self.largestPipe
+    }
+
+    /// Passes on the input that is left after the owner's death, or after it has closed the input during a pause.
+    func readRest(_ receive: (ArraySlice<UInt8>) -> Void) {
+        var buffer = [UInt8](repeating: 0, count: Self.readSize)
+        var allowance = Self.restBytes
         while allowance > 0 {
             let count = dlock_owner_read_rest(&buffer, buffer.count)
             guard count > 0 else { break }

@@ -50,8 +50,8 @@ final class ServeSession: Sendable {
         turns = RequestTurns(service)
     }
 
-    /// Handles one line of input. Only one thread at a time may call it. It blocks only for a request that
-    /// ``ServeRequest/readsTimeZone``.
+    /// Handles one line of input. Only one thread at a time may call it. With a store that has an executor, it blocks
+    /// only for a request that ``ServeRequest/readsTimeZone``.
     func receive(_ request: ServeRequest) {
         switch request {
         case .acquire(let id, let acquire):

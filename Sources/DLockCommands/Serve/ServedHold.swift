@@ -9,7 +9,7 @@ import Synchronization
 ///
 /// A hold has no task. The task that has acquired the locks would keep its whole async stack, about 20 KiB.
 final class ServedHold: Sendable {
-    /// Releases the locks of a hold, and returns the event `ended`.
+    /// Releases the locks of a hold, and returns the event `ended`. It is the last step of its task, and may cancel it.
     typealias Ending = @Sendable (ServedHold) async -> ServeEvent
 
     private struct State {
@@ -74,6 +74,7 @@ final class ServedHold: Sendable {
         return state.withLock { state in
             let now = session.clock.now
             report(&state, at: now)
+            // Twice the time, so that a late call of `mature` delays no event.
             if let due = state.machine.nextUpdate, now.duration(to: due) <= Self.youth + Self.youth { setTimer(&state) }
             return state.isReported
         }

@@ -81,6 +81,8 @@ struct ServedJob {
     private func finish(_ hold: ServedHold, _ due: OnceMarker.DueRun, _ marker: OnceMarker, _ lease: Lease) async
         -> ServeEvent
     {
+        // On files this task has begun on the thread that reads the input, which should not wait for the disk.
+        await Task.yield()
         // In a cancelled task, a write of the mark waits for the store no longer than a release does.
         withUnsafeCurrentTask { $0?.cancel() }
         let hasProtectedWork = hold.loss == nil && lease.state.isValid

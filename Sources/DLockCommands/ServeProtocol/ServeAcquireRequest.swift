@@ -44,7 +44,8 @@ final class ServeAcquireRequest: Sendable {
 
     private func validate() throws(LockError) {
         let isSharedSemaphore = request.shared && request.permits != nil
-        if isSharedSemaphore || request.pool.isGiven && !request.isExclusive {
+        let isSharedPool = request.pool.isGiven && !request.isExclusive
+        if isSharedSemaphore || isSharedPool {
             throw .invalid(#""shared", "permits" and "one_of" exclude each other"#)
         }
         if request.pool.isGiven, !request.also.isEmpty { throw .invalid("a pool has exactly one name") }

@@ -26,8 +26,8 @@ enum ServeRequest: Sendable {
 
     /// Whether opening the request reads the system's time zone database, which can block.
     var readsTimeZone: Bool {
-        guard case .once(_, let once) = self, case .calendar = once.slots else { return false }
-        return true
+        guard case .once(_, let once) = self, case .calendar(_, let zone) = once.slots else { return false }
+        return zone != "UTC"
     }
 
     /// `nil` for an empty line.

@@ -35,7 +35,8 @@ import Testing
         }
     }
 
-    /// The flood has locks, jobs in a time zone, bad lines and long ones.
+    /// The flood has locks, jobs in a time zone, bad lines and long ones. The lease allows for a busy machine, so
+    /// `RequestLinesTests` and `RequestInputTests` check the limits of the event loop and the back-pressure.
     @Test func `A short lease survives a flood of requests whose answers nobody reads`() async throws {
         try await ClientScene.with(.redis) { scene in
             let program = LanguageClient.python.running("\(LanguageClient.peers)/flooder.py")
@@ -97,6 +98,37 @@ import Testing
             child.resume()
             try await child.waitForEnd()
             #expect(try await scene.service.lock("job").lastRun()?.end?.code == 1)
+        }
+    }
+
+    @Test func `A job that a dead owner has left unread keeps its slot`() async throws {
+        try await ClientScene.with(.folder) { scene in
+            let serve = try ServeProcess(scene.url, script: ServeProcess.belowShell)
+            try await serve.hold(["other"])
+            let child = try await Descendant("dlock", of: serve.process.pid)
+            try await child.pause()
+            try serve.request(["job"], ["op": "once", "slot": "v1"])
+            try await serve.process.kill()
+            child.resume()
+            try await child.waitForEnd()
+            #expect(try await scene.service.lock("job").lastRun() == nil)
+        }
+    }
+
+    @Test(arguments: [TestedStore.folder, .redis])
+    func `The end of the input releases the locks although no thread can start`(_ store: TestedStore) async throws {
+        let library = try await blocking { try PreloadedLibrary("no-threads.c") }
+        defer { withExtendedLifetime(library) {} }
+        try await ClientScene.with(store) { scene in
+            let folder = try TemporaryFolder()
+            var environment = library.environment
+            environment["NO_THREADS_IF_EXISTS"] = folder.file("limit")
+            let serve = try ServeProcess(scene.url, environment: environment)
+            let id = try await serve.hold(["job"])
+            try #require(mkdir(folder.file("limit"), 0o700) == 0)
+            try await serve.close()
+            #expect(try await serve.event("ended", of: id).error == nil)
+            try await scene.takeTurn("job")
         }
     }
 

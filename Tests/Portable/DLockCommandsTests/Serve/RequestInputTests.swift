@@ -51,7 +51,7 @@
         }
     }
 
-    /// Standard input is a socket, and the test writes `clock` requests to its other end.
+    /// Standard input is a socket, and the test writes `release` requests to its other end.
     private final class InputScene: Sendable {
         let loop = ThreadLoop()
         let received = Shared<[Int]>([])
@@ -75,15 +75,15 @@
                     return isPaused.withLock { $0 }
                 },
                 receive: { [self] request in
-                    guard case .clock(let seconds) = request else { return }
-                    received.withLock { $0.append(Int(seconds)) }
+                    guard case .release(let id, _) = request else { return }
+                    received.withLock { $0.append(Int(id)) }
                 }
             )
-            try await input.read(on: loop)
+            try await input.read(on: loop) {}
         }
 
-        func write(_ seconds: Int, padding: Int = 0) throws {
-            let line = #"{"op":"clock","clock":\#(seconds)}\#(String(repeating: " ", count: padding))\#n"#
+        func write(_ id: Int, padding: Int = 0) throws {
+            let line = #"{"op":"release","id":\#(id)}\#(String(repeating: " ", count: padding))\#n"#
             try #require(SystemCLibrary.write(writingEnd, line, line.utf8.count) == line.utf8.count)
         }
 

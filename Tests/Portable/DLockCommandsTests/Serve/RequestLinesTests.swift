@@ -25,6 +25,7 @@ struct RequestLinesTests {
     @Test(arguments: [
         #"{"op":"acquire","id":1,"names":["a"],"clock":0}"#,
         #"{"op":"once","id":1,"names":["a"],"per_seconds":60,"clock":0}"#,
+        #"{"op":"once","id":1,"names":["a"],"each":"day","clock":0}"#,
         "?",
     ])
     func `The loop handles an ordinary line`(line: String) {

@@ -13,6 +13,13 @@ final class ServeScene: Sendable {
     private final class Log: Sendable {
         let events = Mutex<[ServeEvent]>([])
         let warnings = Mutex<[String]>([])
+        let nextEventAction = Mutex<(@Sendable () -> Void)?>(nil)
+
+        func add(_ event: ServeEvent) {
+            events.withLock { $0.append(event) }
+            let action = nextEventAction.withLock { $0.take() }
+            action?()
+        }
     }
 
     static let expiring = StoreCapabilities.Lifetime.expiring(.seconds(1) ... .seconds(60))
@@ -47,7 +54,7 @@ final class ServeScene: Sendable {
             limit: limit,
             ownerHandlesWaiting: ownerHandlesWaiting,
             warn: { [log] text in log.warnings.withLock { $0.append(text) } },
-            send: { [log] event in log.events.withLock { $0.append(event) } }
+            send: log.add
         )
     }
 
@@ -62,6 +69,11 @@ final class ServeScene: Sendable {
             if input.receiveQuick(adding: ArraySlice("\(lines)\n".utf8), session.receive) { return }
             input.receiveAll(adding: [], session.receive)
         }
+    }
+
+    /// Runs `action` while the session sends its next event, as an owner on another thread could.
+    func duringNextEvent(_ action: @escaping @Sendable () -> Void) {
+        log.nextEventAction.withLock { $0 = action }
     }
 
     func acquire(_ id: Int64, _ fields: String = #""names":["a"]"#) {

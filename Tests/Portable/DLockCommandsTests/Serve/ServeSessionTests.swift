@@ -167,8 +167,18 @@ struct ServeSessionTests {
         await scene.clock.advance(by: .seconds(20))
         #expect(scene.story(of: 1) == ["held", "ended", "held"])
         scene.release(1)
-        await scene.clock.advance(by: .seconds(20))
-        #expect(scene.session.timers.entryCount == 0)
+        #expect(await scene.reaches("held", "ended", "held", "ended", for: 1))
+        scene.session.timers.stopWhenEmpty()
+        #expect(scene.session.timers.sleepsUntil == nil)
+        await scene.session.close()
+    }
+
+    @Test func `A release that comes while the grant is reported ends the hold`() async throws {
+        let scene = ServeScene()
+        scene.duringNextEvent { scene.session.receive(.release(id: 1, nil)) }
+        scene.acquire(1)
+        try #require(await scene.reaches("held", "ended", for: 1))
+        #expect(try await scene.holders().isEmpty)
         await scene.session.close()
     }
 
@@ -176,7 +186,8 @@ struct ServeSessionTests {
         let scene = ServeScene(lifetime: .process)
         scene.acquire(1, #""names":["p"],"one_of":["0"]"#)
         #expect(await scene.reaches("held", for: 1))
-        _ = try await scene.rival.forceRelease("p")
+        // The store's own call leaves the resource's lock alone.
+        _ = try await scene.store.forceRelease(LockName("p"), from: .any)
         #expect(await scene.clock.settle { scene.story(of: 1).contains("lost revoked") })
         await scene.session.close()
     }
