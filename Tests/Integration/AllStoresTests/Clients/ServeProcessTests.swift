@@ -104,13 +104,15 @@ import Testing
     @Test func `A job that a dead owner has left unread keeps its slot`() async throws {
         try await ClientScene.with(.folder) { scene in
             let serve = try ServeProcess(scene.url, script: ServeProcess.belowShell)
-            try await serve.hold(["other"])
+            let other = try await serve.hold(["other"])
             let child = try await Descendant("dlock", of: serve.process.pid)
             try await child.pause()
-            try serve.request(["job"], ["op": "once", "slot": "v1"])
+            let job = try serve.request(["job"], ["op": "once", "slot": "v1"])
             try await serve.process.kill()
             child.resume()
             try await child.waitForEnd()
+            try await serve.event("ended", of: other)
+            #expect(try serve.events(of: job).isEmpty)
             #expect(try await scene.service.lock("job").lastRun() == nil)
         }
     }
