@@ -1,3 +1,4 @@
+import Foundation
 import Glibc
 import TestSupport
 
@@ -21,9 +22,14 @@ struct Descendant: Sendable {
     /// The guard of a `dlock serve` with locks in files.
     func lockGuard() async throws -> Descendant { try await Descendant("lock-guard", of: pid) }
 
+    /// Waits for every thread: one that has not stopped yet could still notice what the test does next.
     func pause() async throws {
         sendSignal(SIGSTOP, to: pid)
-        try await waitUntil("the stop of process \(pid)") { processState(pid) == "T" }
+        try await waitUntil("the stop of process \(pid)") {
+            let entries = try FileManager.default.contentsOfDirectory(atPath: "/proc/\(pid)/task")
+            let threads = entries.compactMap { Int32($0) }
+            return !threads.isEmpty && threads.allSatisfy { processState($0) == "T" }
+        }
     }
 
     func resume() { sendSignal(SIGCONT, to: pid) }
