@@ -13,9 +13,14 @@
 
             init(isSocket: Bool) throws {
                 var ends: [Int32] = [-1, -1]
-                let type = Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue)
+                #if canImport(Glibc)
+                    let type = Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue)
+                #else
+                    let type = SOCK_STREAM | SOCK_CLOEXEC
+                #endif
                 try #require((isSocket ? socketpair(AF_UNIX, type, 0, &ends) : pipe(&ends)) == 0)
-                (reading, writing) = (ends[0], ends[1])
+                reading = ends[0]
+                writing = ends[1]
             }
 
             var blocks: Bool { fcntl(reading, F_GETFL) & O_NONBLOCK == 0 }

@@ -62,7 +62,12 @@
 
         init() throws {
             var ends: [Int32] = [-1, -1]
-            try #require(socketpair(AF_UNIX, Int32(SOCK_STREAM.rawValue), 0, &ends) == 0)
+            #if canImport(Glibc)
+                let type = Int32(SOCK_STREAM.rawValue)
+            #else
+                let type = SOCK_STREAM
+            #endif
+            try #require(socketpair(AF_UNIX, type, 0, &ends) == 0)
             try #require(dup2(ends[0], STDIN_FILENO) == STDIN_FILENO)
             writingEnd = ends[1]
         }
