@@ -34,14 +34,11 @@ package enum PercentCoding {
             if isUnreserved(byte) || also.utf8.contains(byte) {
                 encoded.append(byte)
             } else {
-                encoded += [UInt8(ascii: "%"), hex(byte >> 4), hex(byte & 15)]
+                encoded.append(UInt8(ascii: "%"))
+                encoded.append(hex: byte, uppercase: true)
             }
         }
         return String(decoding: encoded, as: UTF8.self)
-    }
-
-    private static func hex(_ digit: UInt8) -> UInt8 {
-        digit < 10 ? UInt8(ascii: "0") + digit : UInt8(ascii: "A") + digit - 10
     }
 
     private static func digit(_ byte: UInt8) -> UInt8? {

@@ -75,7 +75,7 @@ struct PrometheusText {
             }
         }
         guard !isExact else { return "name=\"\(value)\"" }
-        let bytes = name.bytes.map { String(Int($0) + 256, radix: 16).dropFirst() }.joined()
+        let bytes = String(hex: name.bytes)
         return "name=\"\(value)\",name_bytes=\"\(bytes)\""
     }
 }

@@ -27,7 +27,7 @@ struct CertificateFingerprint: Hashable, Sendable, CustomStringConvertible {
             guard let bytes = try? certificate.toDERBytes() else { return nil }
             var hash = SHA256()
             bytes.withUnsafeBytes { hash.update(bufferPointer: $0) }
-            self.init(hash.finalize().map { ($0 < 16 ? "0" : "") + String($0, radix: 16) }.joined())
+            self.init(String(hex: hash.finalize()))
         }
     #else
         static let isAvailable = false

@@ -141,6 +141,8 @@ struct Request: Sendable {
 
     private mutating func add(_ owner: OwnerID) { append(",\"owner\":\"", owner.description, "\"") }
 
+    /// Bytes from users travel as hexadecimal text, so that they need no escaping, and do not depend on the database's
+    /// encoding.
     private mutating func add(_ name: String, bytes: (some Sequence<UInt8>)?) {
         if let bytes { append(",\"", name, #"":"\\x"#, String(hex: bytes), "\"") }
     }

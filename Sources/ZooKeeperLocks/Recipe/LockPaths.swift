@@ -140,10 +140,12 @@ struct LockPaths: Hashable, Sendable {
     }
 
     private static func hex(of bytes: some Sequence<UInt8>) -> String {
-        bytes.reduce(into: "") { text, byte in
-            let digits = String(byte, radix: 16, uppercase: true)
-            text += "%" + (digits.utf8.count == 1 ? "0" : "") + digits
+        var text: [UInt8] = []
+        for byte in bytes {
+            text.append(UInt8(ascii: "%"))
+            text.append(hex: byte, uppercase: true)
         }
+        return String(decoding: text, as: UTF8.self)
     }
 
     private static func unescape(_ text: String) -> [UInt8] {

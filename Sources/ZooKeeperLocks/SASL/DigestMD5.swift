@@ -1,3 +1,5 @@
+import DistributedLocks
+
 /// The client's computations of SASL DIGEST-MD5 (RFC 2831), for authentication without a security layer.
 struct DigestMD5: Sendable {
     /// The response to a challenge.
@@ -68,10 +70,7 @@ struct DigestMD5: Sendable {
 
     private static func hash(_ parts: [[UInt8]]) -> [UInt8] { MD5Hash.of(Array(parts.joined(separator: ":".utf8))) }
 
-    private static func hex(_ bytes: [UInt8]) -> [UInt8] {
-        let digits = Array("0123456789abcdef".utf8)
-        return bytes.flatMap { [digits[Int($0 >> 4)], digits[Int($0 & 15)]] }
-    }
+    private static func hex(_ bytes: [UInt8]) -> [UInt8] { Array(String(hex: bytes).utf8) }
 }
 
 extension String {

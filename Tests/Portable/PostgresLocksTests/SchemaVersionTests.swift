@@ -1,4 +1,5 @@
 import Crypto
+import DistributedLocks
 import Testing
 
 @testable import PostgresLocks

@@ -31,7 +31,8 @@ package enum LockFileName {
             if isPlain(byte), !(byte == UInt8(ascii: ".") && result.isEmpty) {
                 result.append(byte)
             } else {
-                result += [UInt8(ascii: "%"), hexDigit(byte >> 4), hexDigit(byte & 0xF)]
+                result.append(UInt8(ascii: "%"))
+                result.append(hex: byte)
             }
         }
         return result
@@ -45,10 +46,6 @@ package enum LockFileName {
         default:
             false
         }
-    }
-
-    private static func hexDigit(_ value: UInt8) -> UInt8 {
-        value < 10 ? UInt8(ascii: "0") + value : UInt8(ascii: "a") + value - 10
     }
 
     private static func shortened(_ encoded: [UInt8], of name: LockName) -> [UInt8] {
