@@ -280,7 +280,10 @@ let serverStoreTests: [Target] = [
     portable("RedisLocksTests", ["RedisTestSupport"], corpus: "RESP/Corpus"),
     portable("ZooKeeperLocksTests", ["DLockCommands", "ZooKeeperFake"], corpus: "Jute/Corpus"),
 
-    tests("Support/NetworkTestSupport", ["NetworkSupport", "TestSupport", .nioCore, .nioEmbedded, .nioPosix]),
+    tests(
+        "Support/NetworkTestSupport",
+        ["NetworkSupport", "TestSupport", .crypto, .nioCore, .nioEmbedded, .nioPosix]
+    ),
     tests("Support/RedisTestSupport", ["NetworkTestSupport", "RedisLocks"]),
     tests("Support/ZooKeeperFake", ["NetworkTestSupport", "ZooKeeperLocks", .nioEmbedded]),
 ]
