@@ -22,8 +22,7 @@ import Testing
         }
     }
 
-    // Of `lock-queue`, two such cases leave a file that is not read again: still to be mended.
-    @Test(arguments: FuzzTarget.all.map(\.name).filter { $0 != "lock-queue" })
+    @Test(arguments: FuzzTarget.all.map(\.name))
     func `The properties of a target hold for its corpus cut short and changed in one byte`(_ name: String) throws {
         let target = try #require(FuzzTarget.named(name))
         for (name, bytes) in try Self.cases(of: target) where bytes.count <= 200 {
