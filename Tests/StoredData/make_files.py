@@ -18,6 +18,10 @@ from pathlib import Path
 
 from scene import Client
 
+if len(sys.argv) < 3 or sys.argv[1].startswith("-"):
+    print(__doc__)
+    sys.exit(0 if sys.argv[1:] in (["-h"], ["--help"]) else 64)
+
 dlock, target, group = sys.argv[1], Path(sys.argv[2]), sys.argv[3:]
 store = Path(tempfile.mkdtemp())
 url = f"file://{store}?group={group[0]}" if group else f"file://{store}"
