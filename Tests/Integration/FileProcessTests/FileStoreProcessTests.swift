@@ -147,7 +147,7 @@ import Testing
         let store = try room.store()
         #expect(try await store.forceRelease(LockName("x"), from: .any).count == 1)
         await store.close()
-        #expect(!TemporaryDirectory.entries(room.path).contains(LockFileName.encode(try LockName("x"))))
+        #expect(!Files.entries(room.path).contains(LockFileName.encode(try LockName("x"))))
         let next = try room.store()
         if isMadeAnew { _ = try await next.take(try claim("x"), .none) }
         holder.signal(SIGCONT)
@@ -172,9 +172,9 @@ import Testing
         process.signal(SIGSTOP)
         let threads = "/proc/\(process.pid)/task"
         try await waitUntil("stopped") {
-            TemporaryDirectory.entries(threads).allSatisfy { thread in
+            Files.entries(threads).allSatisfy { thread in
                 let words = String(
-                    decoding: TemporaryDirectory.contents("\(threads)/\(thread)/stat"),
+                    decoding: Files.contents("\(threads)/\(thread)/stat"),
                     as: UTF8.self
                 )
                 return words.contains(") T ")
@@ -189,9 +189,9 @@ import Testing
         try await holder.acquire("k", "x")
         try await holder.granted("k")
         let pipes = room.path + "/sessions/"
-        let ofHolder = try #require(TemporaryDirectory.entries(pipes).first { $0.hasSuffix(".wake") })
+        let ofHolder = try #require(Files.entries(pipes).first { $0.hasSuffix(".wake") })
         try await waiter.acquire("k", "x")
-        let ofWaiter = try #require(TemporaryDirectory.entries(pipes).first { $0.hasSuffix(".wake") && $0 != ofHolder })
+        let ofWaiter = try #require(Files.entries(pipes).first { $0.hasSuffix(".wake") && $0 != ofHolder })
         // Neither reads its pipe, so that the messages can be taken out of it.
         for process in [holder, waiter] { try await stop(process) }
         let store = try room.store()
@@ -240,7 +240,7 @@ import Testing
         #expect(words.count == 4)
         #expect(words[0] == words[1] && words[2] == 0 && words[3] == 0, "\(words)")
         #expect(try await probe.status() == 0)
-        #expect(TemporaryDirectory.entries(room.path + "/sessions").isEmpty)
+        #expect(Files.entries(room.path + "/sessions").isEmpty)
     }
 }
 
@@ -250,10 +250,10 @@ extension PeerProcess {
 
     /// How often its threads of this name, or all of them, have been put to sleep.
     fileprivate func contextSwitches(of name: String?) -> Int {
-        TemporaryDirectory.entries("/proc/\(pid)/task").reduce(0) { sum, task in
-            let comm = TemporaryDirectory.contents("/proc/\(pid)/task/\(task)/comm")
+        Files.entries("/proc/\(pid)/task").reduce(0) { sum, task in
+            let comm = Files.contents("/proc/\(pid)/task/\(task)/comm")
             if let name, comm != Array((name + "\n").utf8) { return sum }
-            let text = String(decoding: TemporaryDirectory.contents("/proc/\(pid)/task/\(task)/status"), as: UTF8.self)
+            let text = String(decoding: Files.contents("/proc/\(pid)/task/\(task)/status"), as: UTF8.self)
             return text.split(separator: "\n").filter { $0.hasPrefix("voluntary_ctxt_switches:") }
                 .compactMap { Int($0.split(separator: "\t").last ?? "") }.reduce(sum, +)
         }

@@ -19,7 +19,7 @@ import Testing
     /// - Returns: How many have begun.
     private func checkLog(deaths: Bool) -> Int {
         var (last, open, count): (UInt64, UInt64?, Int) = (0, nil, 0)
-        for line in String(decoding: TemporaryDirectory.contents(log), as: UTF8.self).split(separator: "\n") {
+        for line in String(decoding: Files.contents(log), as: UTF8.self).split(separator: "\n") {
             let words = line.split(separator: " ")
             guard words.count == 2, let token = UInt64(words[1]) else {
                 Issue.record("a torn line: \(line)")
@@ -52,7 +52,7 @@ import Testing
         let probes = try (0..<4).map { _ in try PeerProcess(room, ["stress", "x", "150"], log: log) }
         for probe in probes { #expect(try await probe.status() == 0) }
         #expect(checkLog(deaths: false) == 600)
-        #expect(TemporaryDirectory.entries(room.path + "/sessions").isEmpty)
+        #expect(Files.entries(room.path + "/sessions").isEmpty)
         try await expectUsable()
     }
 
@@ -66,11 +66,11 @@ import Testing
             try await probes[victim].kill()
             probes[victim] = try PeerProcess(room, ["stress", "x", "100000"], log: log)
         }
-        let before = TemporaryDirectory.contents(log).count
-        try await waitUntil("it goes on") { TemporaryDirectory.contents(log).count > before }
+        let before = Files.contents(log).count
+        try await waitUntil("it goes on") { Files.contents(log).count > before }
         // A hold writes at most two lines.
         try await waitUntil("enough holds") {
-            TemporaryDirectory.contents(log).split(separator: UInt8(ascii: "\n")).count > 402
+            Files.contents(log).split(separator: UInt8(ascii: "\n")).count > 402
         }
         for probe in probes { try await probe.kill() }
         #expect(checkLog(deaths: true) > 200)
@@ -87,7 +87,7 @@ import Testing
         }
         #expect(try await stores[0].list().isEmpty)
         for store in stores { await store.close() }
-        #expect(TemporaryDirectory.entries(room.path + "/sessions").isEmpty)
+        #expect(Files.entries(room.path + "/sessions").isEmpty)
     }
 
     private static func race(_ store: FileStore, _ random: RandomSource, rounds: Int) async throws {

@@ -29,7 +29,7 @@ import Testing
         let store = try room.store { $0.tickInterval = .milliseconds(10) }
         let one = try claim("x")
         let lost = try await store.take(one).losses()
-        for name in TemporaryDirectory.entries(room.path + "/sessions") where name.hasSuffix(".alive") {
+        for name in Files.entries(room.path + "/sessions") where name.hasSuffix(".alive") {
             unlink("\(room.path)/sessions/\(name)")
         }
         try await waitUntil("the loss is reported") { lost.all == [.removed] }
@@ -38,7 +38,7 @@ import Testing
         _ = try await store.release(one)
         #expect(try await store.status(of: two.name).holders.map(\.owner) == [two.owner])
         await store.close()
-        #expect(TemporaryDirectory.entries(room.path + "/sessions").isEmpty)
+        #expect(Files.entries(room.path + "/sessions").isEmpty)
     }
 
     @Test func `A removed lock file ends only its own lease`() async throws {
@@ -152,7 +152,7 @@ import Testing
             switch what {
             case "lock": unlink(room.path + "/locks/x.lock")
             case "session":
-                for name in TemporaryDirectory.entries(room.path + "/sessions") {
+                for name in Files.entries(room.path + "/sessions") {
                     unlink("\(room.path)/sessions/\(name)")
                 }
             default: #expect(rename(room.directory.path, room.directory.path + "-old") == 0)
@@ -186,7 +186,7 @@ import Testing
         let (a, b) = (try room.store(), try room.store())
         let lost = try await a.take(try claim("x")).losses()
         let waiter = try await b.queue(try claim("x"))
-        TemporaryDirectory.remove(room.directory.path)
+        Files.remove(room.directory.path)
         try await waitUntil("the loss is reported") { lost.all == [.removed] }
         // The parent stays if the waiter has made the folder of the store again during the removal.
         let failure = mkdir(room.directory.path, 0o700) == 0 ? 0 : errno
@@ -203,9 +203,9 @@ import Testing
         let one = try claim("x")
         _ = try await store.take(one)
         _ = try await store.release(one)
-        var bytes = TemporaryDirectory.contents(room.path + "/locks/x.lock")
+        var bytes = Files.contents(room.path + "/locks/x.lock")
         bytes[20] ^= 1
-        TemporaryDirectory.write(bytes, to: room.path + "/locks/x.lock")
+        Files.write(bytes, to: room.path + "/locks/x.lock")
         let two = try claim("x")
         let error = await #expect(throws: LockError.self) { try await store.acquire(two, .none) }
         #expect(error?.description.contains("x.lock is damaged") == true)
@@ -217,13 +217,13 @@ import Testing
         let store = try room.store()
         let one = try claim("x")
         _ = try await store.take(one)
-        var bytes = TemporaryDirectory.contents(room.path + "/locks/x.lock")
+        var bytes = Files.contents(room.path + "/locks/x.lock")
         #expect(String(decoding: bytes.prefix(8), as: UTF8.self) == "dlockfs2")
         bytes[7] += 1
-        TemporaryDirectory.write(bytes, to: room.path + "/locks/x.lock")
+        Files.write(bytes, to: room.path + "/locks/x.lock")
         let error = await #expect(throws: LockError.self) { try await store.acquire(try claim("x"), .none) }
         #expect(error?.description.contains("x.lock was written by a newer version of this package; upgrade") == true)
-        #expect(TemporaryDirectory.contents(room.path + "/locks/x.lock") == bytes, "it is left alone")
+        #expect(Files.contents(room.path + "/locks/x.lock") == bytes, "it is left alone")
         await store.close()
     }
 
@@ -284,7 +284,7 @@ import Testing
     @Test func `A grant that finds the waiter's pipe full is not lost`() async throws {
         let (a, b) = (try PeerProcess(room), try PeerProcess(room))
         try await b.acquire("other", "other")
-        let pipe = try #require(TemporaryDirectory.entries(room.path + "/sessions").first { $0.hasSuffix(".wake") })
+        let pipe = try #require(Files.entries(room.path + "/sessions").first { $0.hasSuffix(".wake") })
         try await a.acquire("k", "x")
         try await b.acquire("k", "x")
         b.signal(SIGSTOP)
@@ -343,7 +343,7 @@ import Testing
         let (one, two) = (try claim("x"), try claim("x"))
         _ = try await a.take(one)
         let waiter = try await b.queue(two)
-        TemporaryDirectory.write([UInt8](repeating: 1, count: 300_000), to: mount + "/filler")
+        Files.write([UInt8](repeating: 1, count: 300_000), to: mount + "/filler")
         let error = try await #require(throws: LockError.self) { try await a.acquire(try claim("y")) }
         #expect(error.failure.contains("No space left") && error.failure.contains("free some space"))
         #expect(try await a.release(one) == .removed)

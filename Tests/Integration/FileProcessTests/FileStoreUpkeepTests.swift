@@ -12,7 +12,7 @@ import Testing
         room = try StoreRoom()
     }
 
-    private var lockFiles: [String] { TemporaryDirectory.entries(room.path + "/locks") }
+    private var lockFiles: [String] { Files.entries(room.path + "/locks") }
 
     private func modified(_ name: String) -> Int {
         var info = stat()
@@ -91,7 +91,7 @@ import Testing
         #expect(lockFiles == ["x.lock"], "too young to go")
         age("locks/x.lock")
         for draft in ["x.note.0123.draft", "x.note.new"] {
-            TemporaryDirectory.write([1], to: room.path + "/locks/" + draft)
+            Files.write([1], to: room.path + "/locks/" + draft)
             age("locks/" + draft)
         }
         let early = try room.store()
@@ -102,7 +102,7 @@ import Testing
         let store = try room.store()
         _ = try await store.take(try claim("y"))
         try await waitUntil("swept") { lockFiles == ["y.lock"] }
-        #expect(TemporaryDirectory.entries(room.path + "/sessions").count == 2)
+        #expect(Files.entries(room.path + "/sessions").count == 2)
         #expect(try await store.take(try claim("x")).token.rawValue > token)
         await store.close()
     }
@@ -110,7 +110,7 @@ import Testing
     @Test func `Files of live sessions are touched, so that cleaners leave them alone`() async throws {
         let store = try room.store { $0.touchInterval = .milliseconds(20) }
         _ = try await store.take(try claim("x"))
-        let files = ["locks/x.lock"] + TemporaryDirectory.entries(room.path + "/sessions").map { "sessions/\($0)" }
+        let files = ["locks/x.lock"] + Files.entries(room.path + "/sessions").map { "sessions/\($0)" }
         #expect(files.count == 3)
         for file in files { age(file) }
         let now = time(nil)

@@ -6,11 +6,7 @@ import Testing
 @testable import TestSupport
 
 @Suite struct LockDirectoryTests {
-    private let temporary: TemporaryDirectory
-
-    init() throws {
-        temporary = try TemporaryDirectory()
-    }
+    private let temporary = TemporaryFolder()
 
     private static var isRoot: Bool { geteuid() == 0 }
 
@@ -75,7 +71,7 @@ import Testing
     }
 
     @Test func `A file in place of the directory is refused`() async throws {
-        TemporaryDirectory.write([], to: temporary.path + "/file")
+        Files.write([], to: temporary.path + "/file")
         #expect(try await denial("file").contains("not a directory"))
     }
 

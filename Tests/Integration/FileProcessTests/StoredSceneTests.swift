@@ -41,11 +41,11 @@ import Testing
         let source = "\(PackageRoot.path)/Tests/StoredData/\(scene.folder)"
         try #require(mkdir(room.path, 0o700) == 0 && chown(room.path, 0, Self.group) == 0)
         try #require(chmod(room.path, 0o2770) == 0)
-        for name in TemporaryDirectory.entries(source) where name != "time" && !name.hasSuffix(".json") {
-            TemporaryDirectory.write(TemporaryDirectory.contents("\(source)/\(name)"), to: "\(room.path)/\(name)")
+        for name in Files.entries(source) where name != "time" && !name.hasSuffix(".json") {
+            Files.write(Files.contents("\(source)/\(name)"), to: "\(room.path)/\(name)")
             if name.hasSuffix(".alive") { try #require(mkfifo("\(room.path)/\(name.dropLast(5))wake", 0o600) == 0) }
         }
-        for name in TemporaryDirectory.entries(room.path) { try #require(chmod("\(room.path)/\(name)", 0o660) == 0) }
+        for name in Files.entries(room.path) { try #require(chmod("\(room.path)/\(name)", 0o660) == 0) }
         return room
     }
 

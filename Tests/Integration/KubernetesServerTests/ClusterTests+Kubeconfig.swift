@@ -10,7 +10,7 @@ extension ClusterTests {
     @Test func `The files of a kubeconfig in YAML are found beside their entry, and reread`() async throws {
         // Skips the test without kubectl.
         _ = try await TestCluster.shared()
-        let folders = try (0..<3).map { _ in try TemporaryFolder() }
+        let folders = (0..<3).map { _ in TemporaryFolder() }
         let clusters = """
             clusters: [{name: c, cluster: {server: "https://127.0.0.1:1", certificate-authority: file}}]
             contexts: [{name: files, context: {cluster: c, user: files}}, {name: exec, context: {cluster: c, user: exec}}]

@@ -110,7 +110,7 @@ import Testing
 
     @Test(arguments: [false, true])
     func `Requests get a denial without a login each, and a new password is tried`(hasDeadHost: Bool) async throws {
-        let (schema, folder) = (try await TestSchema.new(), try TemporaryFolder())
+        let (schema, folder) = (try await TestSchema.new(), TemporaryFolder())
         let (role, path) = (schema.name, try folder.file("secret", "wrong"))
         let token = String(repeating: "t", count: 7_000)
         try await schema.sql("CREATE USER \(role) PASSWORD '\(token)' IN ROLE app")
@@ -146,7 +146,7 @@ import Testing
 
     @Test func `A rotated password in a passfile is read at the next login`() async throws {
         let prefix = "*:*:shop:*:"
-        let (schema, folder) = (try await TestSchema.new(), try TemporaryFolder())
+        let (schema, folder) = (try await TestSchema.new(), TemporaryFolder())
         let (role, path) = (schema.name, try folder.file("secret", "\(prefix)first\n"))
         try await schema.sql("CREATE USER \(role) PASSWORD 'first' IN ROLE app")
         let url = "postgres://\(role)@\(schema.server.address)/shop?lock-schema=\(schema.name)&passfile=\(path)"

@@ -21,7 +21,7 @@ import Testing
 
     /// Dumps the schema, and returns a closure that restores the dump.
     private func dump(_ schema: TestSchema, _ options: String...) async throws -> () async throws -> Void {
-        let (folder, url) = (try TemporaryFolder(), "postgres://admin@\(schema.server.address)/shop")
+        let (folder, url) = (TemporaryFolder(), "postgres://admin@\(schema.server.address)/shop")
         try await blocking {
             try ChildProgram.run(["pg_dump", "-Fc", "-n", schema.name, "-f", folder.file("dump"), url] + options)
         }

@@ -13,7 +13,7 @@ import Testing
     private let folder: TemporaryFolder
 
     init() throws {
-        folder = try TemporaryFolder()
+        folder = TemporaryFolder()
         for (name, text) in ["token": "one\n", "ca.crt": "x", "namespace": "shop\n"] {
             try folder.write(text, to: name)
         }
@@ -125,7 +125,7 @@ import Testing
 
     @Test(arguments: [("../token", "one"), ("../other", "behind the link")])
     func `A kubeconfig in a symlinked folder prefers files beside the link`(path: String, token: String) throws {
-        let target = try TemporaryFolder()
+        let target = TemporaryFolder()
         try FileManager.default.createDirectory(atPath: target.file("inner"), withIntermediateDirectories: false)
         try FileManager.default.createSymbolicLink(
             atPath: folder.file("link"),

@@ -16,7 +16,7 @@ import TestSupport
         }
 
         @Test func `The environment names the store as for the command, and each setting`() async throws {
-            let folder = try TemporaryFolder()
+            let folder = TemporaryFolder()
             let reader = environment([
                 "DLOCK_STORE": folder.file("locks"), "DLOCK_TTL": "1m30s\n", "DLOCK_RELEASE_TIMEOUT": "2",
                 "DLOCK_CLEANUP_TIMEOUT": "500ms", "DLOCK_LABEL": "shop", "DLOCK_TOKEN_OFFSET": "7",

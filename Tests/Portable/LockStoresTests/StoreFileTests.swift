@@ -9,11 +9,7 @@ import Testing
 /// default". One that is unreachable, ambiguous or writable by others is an error, since processes that use different
 /// stores do not exclude each other.
 @Suite struct StoreFileTests {
-    private let folder: TemporaryFolder
-
-    init() throws {
-        folder = try TemporaryFolder()
-    }
+    private let folder = TemporaryFolder()
 
     private func read(_ contents: String, mode: Int = 0o644) throws -> String? {
         try StoreFile(path: try folder.file("store", contents, mode: mode)).read()

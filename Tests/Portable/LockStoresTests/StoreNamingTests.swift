@@ -12,11 +12,7 @@ import Testing
         var store: String?
     }
 
-    private let folder: TemporaryFolder
-
-    init() throws {
-        folder = try TemporaryFolder()
-    }
+    private let folder = TemporaryFolder()
 
     private func find(_ argument: String?, _ variable: String?, _ contents: String?) throws -> StoreChoice {
         let path = try contents.map { try folder.file("store", $0, mode: 0o644) } ?? folder.path + "/none"

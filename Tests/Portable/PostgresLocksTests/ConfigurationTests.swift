@@ -137,7 +137,7 @@ import Testing
     }
 
     @Test func `A revocation list that libpq would obey is refused`() async throws {
-        let home = try TemporaryFolder()
+        let home = TemporaryFolder()
         try FileManager.default.createDirectory(atPath: home.file(".postgresql"), withIntermediateDirectories: true)
         _ = try home.file(".postgresql/root.crl", "")
         await expectError("invalid", saying: "root.crl") {
@@ -149,7 +149,7 @@ import Testing
     }
 
     @Test func `The first matching line of pgpass gives the password, and the file must be private`() async throws {
-        let home = try TemporaryFolder()
+        let home = TemporaryFolder()
         let lines = [
             "\u{FEFF}db:1:*:*:port", "# db:*:*:*:no", #"\*:*:*:*:no"#, #"\:\:1:*:*:u:a\:b\\"#, "localhost:*:u:u:socket",
             "*:*:x:u:any",

@@ -1,17 +1,15 @@
 import Foundation
+import SystemCLibrary
+import Testing
 
 /// A fresh folder, removed with everything in it when the last reference goes.
 package final class TemporaryFolder: Sendable {
-    package let path: String
+    /// Short, since it has to hold Unix sockets. It has no character that means something to a shell.
+    package let path = "/tmp/dlocks-\(UUID().uuidString.prefix(13))"
 
-    package init() throws {
-        // A short path: it has to hold unix sockets.
-        path = "/tmp/dlocks-\(UUID().uuidString.prefix(13))"
-        try FileManager.default.createDirectory(
-            atPath: path,
-            withIntermediateDirectories: false,
-            attributes: [.posixPermissions: 0o700]
-        )
+    /// Fails the test if the folder cannot be made. It does not throw, so that a suite can have one as a property.
+    package init() {
+        #expect(mkdir(path, 0o700) == 0, "\(path): errno \(errno)")
     }
 
     deinit {
@@ -20,6 +18,9 @@ package final class TemporaryFolder: Sendable {
 
     /// The path of something in it.
     package func file(_ name: String) -> String { "\(path)/\(name)" }
+
+    /// The sorted names in it, or in a directory below it.
+    package func entries(_ name: String = "") -> [String] { Files.entries(file(name)) }
 
     /// What is in a file; nothing if there is no such file.
     package func text(_ name: String) -> String {

@@ -26,7 +26,7 @@ final class CertificateWorkshop {
     private var keys: [[String]: String] = [:]
 
     init() throws {
-        folder = try TemporaryFolder()
+        folder = TemporaryFolder()
         try folder.write("01\n", to: "serial")
         let configuration = """
             [test]

@@ -6,7 +6,7 @@ import Testing
 /// Many processes on one folder, which are killed and stopped, and whose disk fills up: see `scripts/chaos`.
 @Suite struct FileChaosTests {
     @Test func `One folder`() async throws {
-        let folder = try TemporaryFolder()
+        let folder = TemporaryFolder()
         let disk = try SmallDisk(megabytes: 2)
         let path = disk?.file("locks") ?? folder.file("locks")
         let service = LockService(try FileStore(directory: path))

@@ -19,7 +19,7 @@ import Testing
         start.clock = try await blocking { try FakeClock() }
         start.disk = try SmallDisk(megabytes: 64)
         try await TestRedisServer.with(kind, start) { [options] server in
-            let passwords = try TemporaryFolder()
+            let passwords = TemporaryFolder()
             let file = try passwords.file("password", "p0\n")
             try await closing(LockService(try RedisStore(server.url))) { service in
                 let faults = RedisChaosFaults(

@@ -42,9 +42,9 @@ import Testing
 
     @Test(arguments: [TestedStore.folder, .redis])
     func `Two Python workers lose no deposit, and a stale write is refused`(_ store: TestedStore) async throws {
-        let folder = Scratch()
+        let folder = TemporaryFolder()
         try await store.withURL(.patient) { url in
-            let arguments = ["Examples/python/worker.py", url, folder.path("accounts")]
+            let arguments = ["Examples/python/worker.py", url, folder.file("accounts")]
             let workers = try [start(.python, arguments), start(.python, arguments)]
             for worker in workers {
                 try await worker.finished()

@@ -21,7 +21,7 @@ struct Contest {
     let url: String
     let name: String
     var period = Duration.seconds(1)
-    private let folder = Scratch()
+    private let folder = TemporaryFolder()
 
     init(url: String, name: String) {
         self.url = url
@@ -33,7 +33,7 @@ struct Contest {
     func start(_ role: Role, in language: Language) throws -> PeerProcess {
         let variables = ["DLOCK_STORE=\(url)", "DLOCK=\(CommandLineTool.path)"]
         let times = [period, Self.lease].map { "\(Int64($0 / .milliseconds(1)))" }
-        let arguments = [role.rawValue, name, folder.path(""), language.rawValue] + times
+        let arguments = [role.rawValue, name, folder.path, language.rawValue] + times
         return try PeerProcess(["env", "--default-signal"] + variables + program(language) + arguments)
     }
 

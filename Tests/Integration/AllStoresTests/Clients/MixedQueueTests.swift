@@ -75,12 +75,12 @@ private struct Referee {
         var token: UInt64
     }
 
-    private let folder = Scratch()
+    private let folder = TemporaryFolder()
 
     init() {
         let script = """
             set -e
-            exec >>\(folder.path("turns"))
+            exec >>\(folder.file("turns"))
             flock --nonblock 1
             echo "$1 $2"
             sleep 0.1
@@ -89,7 +89,7 @@ private struct Referee {
     }
 
     /// A command that takes the token as one more argument.
-    func work(as name: String) -> [String] { ["sh", folder.path("work"), name] }
+    func work(as name: String) -> [String] { ["sh", folder.file("work"), name] }
 
     func workAndRelease(_ lease: Lease) async throws {
         try await PeerProcess(work(as: "swift") + ["\(lease.fencingToken.rawValue)"]).finished()

@@ -54,7 +54,7 @@ import Testing
     /// A named pipe that is open for both directions is the owner's end too.
     @Test func `The event loop reads a socket, and leaves the flags of a named pipe alone`() async throws {
         try await ClientScene.with(.redis) { scene in
-            let folder = try TemporaryFolder()
+            let folder = TemporaryFolder()
             let script = #"exec 4<&0; mkfifo "$PIPE"; exec 3<>"$PIPE"; cat <&4 >&3 & "$DLOCK" serve <&3 & wait"#
             let onSocket = try ServeProcess(scene.url)
             let onPipe = try ServeProcess(scene.url, script: script, environment: ["PIPE": folder.file("pipe")])
@@ -122,7 +122,7 @@ import Testing
         let library = try await blocking { try PreloadedLibrary("no-threads.c") }
         defer { withExtendedLifetime(library) {} }
         try await ClientScene.with(store) { scene in
-            let folder = try TemporaryFolder()
+            let folder = TemporaryFolder()
             var environment = library.environment
             environment["NO_THREADS_IF_EXISTS"] = folder.file("limit")
             let serve = try ServeProcess(scene.url, environment: environment)

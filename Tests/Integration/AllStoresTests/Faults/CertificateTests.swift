@@ -93,7 +93,7 @@ import Testing
         try await withServer(on: store) { target, client, certificates in
             let proxy = try FaultProxy<ProxiedBytes>([target.port])
             defer { proxy.end() }
-            let folder = try TemporaryFolder()
+            let folder = TemporaryFolder()
             let whole = Descriptors.contents(certificates.client.key)
             let key = try folder.file("key", whole)
             var client = client

@@ -14,7 +14,7 @@ import Testing
     ) async throws {
         func run<Target: ServerUnderTest>(on target: Target) async throws {
             try await FaultProxy<Target.Wire>.with(ports: [target.port]) { proxy in
-                let folder = try TemporaryFolder()
+                let folder = TemporaryFolder()
                 var client = ClientOptions(hosts: proxy.address, requestTimeout: .seconds(20))
                 client.passwordFile = try folder.file("password", target.password + "\n")
                 try await body(target, client, folder, proxy)

@@ -12,7 +12,7 @@ import Testing
 
     @Test(arguments: [SIGKILL, SIGSTOP])
     func `A program dies with the process that has started it`(_ state: Int32) async throws {
-        let folder = try TemporaryFolder()
+        let folder = TemporaryFolder()
         // A shell in the place of the test process: it starts a program as `ChildProgram` does, and is killed.
         let starter = """
             exec 4<>"$1/lifeline"
@@ -45,7 +45,7 @@ import Testing
     }
 
     @Test func `A program that does not end when asked is killed`() async throws {
-        let folder = try TemporaryFolder()
+        let folder = TemporaryFolder()
         let output = try Descriptors.appending(to: folder.file("output"))
         defer { close(output) }
         let words = ["sh", "-c", "trap '' TERM; echo ready; while :; do read -r x; done"]

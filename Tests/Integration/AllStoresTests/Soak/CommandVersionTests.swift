@@ -1,3 +1,4 @@
+import TestSupport
 import Testing
 
 @testable import ServerSupport
@@ -17,7 +18,7 @@ struct CommandVersionTests {
         try await store.with { tool in
             let work =
                 "for r in $(echo $DLOCK_RESOURCE | tr , \" \"); do mkdir $r && sleep .05 && rmdir $r || exit; done"
-            let start = "cd \(tool.scratch.path(""));"
+            let start = "cd \(tool.scratch.path);"
             let drain = try await tool.hold("gpu")
             var jobs: [RunningProcess] = []
             // Each small job is between two large ones, so that the order of their starts is certain.

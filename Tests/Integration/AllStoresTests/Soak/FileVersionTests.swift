@@ -10,7 +10,7 @@ struct FileVersionTests {
         async throws
     {
         let earlier = try #require(EarlierVersion.program)
-        let folder = try TemporaryFolder()
+        let folder = TemporaryFolder()
         let report = try await VersionContest.run(at: "file://\(folder.file("locks"))", crowd, against: earlier)
         print("\n\(report)")
         #expect(report.violations.isEmpty, "\(report.violations.prefix(20).joined(separator: "\n"))")

@@ -6,7 +6,7 @@ import Testing
 @testable import ServerSupport
 
 @Suite(.timeLimit(.minutes(10))) struct ChildOrderTests {
-    private let scratch = Scratch()
+    private let scratch = TemporaryFolder()
     private let orders: AsyncStream<ChildOrder>
     private let holder: AsyncStream<ChildOrder>.Continuation
 
@@ -20,7 +20,7 @@ import Testing
 
     /// A script that notes the process number of a background process, and its own readiness.
     private func script(before: String = "", background: String, after: String) -> String {
-        "\(before) \(background) & echo $! > \(scratch.path("background")); touch \(scratch.path("ready")); \(after)"
+        "\(before) \(background) & echo $! > \(scratch.file("background")); touch \(scratch.file("ready")); \(after)"
     }
 
     @Test func `An order to terminate ends the whole group`() async throws {
@@ -32,7 +32,7 @@ import Testing
     }
 
     @Test func `An order to terminate ends a stopped child`() async throws {
-        async let exit = run("trap 'exit 9' TERM; echo $$ > \(scratch.path("pid")); kill -STOP $$; sleep 900")
+        async let exit = run("trap 'exit 9' TERM; echo $$ > \(scratch.file("pid")); kill -STOP $$; sleep 900")
         #expect(await eventually { scratch.state("pid") == "T" })
         holder.yield(.terminate)
         #expect(try await exit == .exited(9))
@@ -41,8 +41,8 @@ import Testing
     /// No order to kill follows if the lease is renewed after all.
     @Test(arguments: [true, false])
     func `Processes that ignore the order to end outlive the child, and are killed later`(byOrder: Bool) async throws {
-        let stubborn = "(trap '' TERM; touch \(scratch.path("stubborn")); exec sleep 300)"
-        let script = script(before: "echo $$ > \(scratch.path("child"));", background: stubborn, after: "wait")
+        let stubborn = "(trap '' TERM; touch \(scratch.file("stubborn")); exec sleep 300)"
+        let script = script(before: "echo $$ > \(scratch.file("child"));", background: stubborn, after: "wait")
         let supervisor = ChildSupervisor(
             command: ["sh", "-c", ByteString(script)],
             environment: .inherited,
@@ -74,7 +74,7 @@ import Testing
     }
 
     @Test func `A notice waits until the command handles it`() async throws {
-        let waiting = "touch \(scratch.path("ready")); until [ -e \(scratch.path("sent")) ]; do sleep 0.02; done"
+        let waiting = "touch \(scratch.file("ready")); until [ -e \(scratch.file("sent")) ]; do sleep 0.02; done"
         async let exit = run("\(waiting); sleep 0.1; trap 'exit 7' USR1; while :; do sleep 0.01; done")
         #expect(await eventually { scratch.contains("ready") })
         holder.yield(.notify(SIGUSR1))

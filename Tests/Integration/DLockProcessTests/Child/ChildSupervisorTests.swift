@@ -1,5 +1,6 @@
 import Synchronization
 import SystemCLibrary
+import TestSupport
 import Testing
 
 @testable import DLockCommands
@@ -7,7 +8,7 @@ import Testing
 
 /// Real children, supervised by the test process, without a terminal and with signals that the test delivers.
 @Suite(.timeLimit(.minutes(10))) struct ChildSupervisorTests {
-    private let scratch = Scratch()
+    private let scratch = TemporaryFolder()
     private let signals = SignalSource()
 
     /// Runs a shell script that is given no orders.
@@ -58,7 +59,7 @@ import Testing
     }
 
     @Test func `A script without an interpreter line is run by the shell`() async throws {
-        let script = ByteString(scratch.path("script"))
+        let script = ByteString(scratch.file("script"))
         // Written by another process: a fork of this one, for another test, would keep the file open for writing, and a
         // file that is open for writing cannot be executed.
         let writing: ByteString = #"echo 'test "$1" = one && exit 7' > "$0" && chmod 700 "$0""#
@@ -84,7 +85,7 @@ import Testing
     }
 
     @Test func `Signals are passed on to the group of a running child`() async throws {
-        async let exit = run("trap 'exit 42' USR1; touch \(scratch.path("ready")); while :; do sleep 0.05; done")
+        async let exit = run("trap 'exit 42' USR1; touch \(scratch.file("ready")); while :; do sleep 0.05; done")
         #expect(await eventually { scratch.contains("ready") })
         signals.deliver(SIGWINCH)
         signals.deliver(SIGUSR1)
@@ -98,7 +99,7 @@ import Testing
     }
 
     @Test func `A child that another process has stopped stays stopped, and continues on request`() async throws {
-        let script = "echo $$ > \(scratch.path("pid")); kill -STOP $$; exit 5"
+        let script = "echo $$ > \(scratch.file("pid")); kill -STOP $$; exit 5"
         async let exit = run(script)
         #expect(await eventually { scratch.state("pid") == "T" })
         let pid = try #require(scratch.number("pid"))
@@ -112,7 +113,7 @@ import Testing
     @Test func `SIGCONT is not passed on without the lock, though no stop has been reported`() async throws {
         let traps = "trap 'exit 1' CONT; trap 'exit 42' WINCH"
         async let exit = run(
-            "\(traps); touch \(scratch.path("ready")); while :; do sleep 0.05; done",
+            "\(traps); touch \(scratch.file("ready")); while :; do sleep 0.05; done",
             mayContinue: false
         )
         #expect(await eventually { scratch.contains("ready") })
@@ -122,7 +123,7 @@ import Testing
     }
 
     @Test func `A stopped child whose lock was lost meanwhile is killed`() async throws {
-        let script = "echo $$ > \(scratch.path("pid")); kill -STOP $$; exit 5"
+        let script = "echo $$ > \(scratch.file("pid")); kill -STOP $$; exit 5"
         async let exit = run(script, mayContinue: false)
         #expect(await eventually { scratch.state("pid") == "T" })
         // Repeated, because the supervisor may hear of the stop later than the test.

@@ -1,3 +1,4 @@
+import TestSupport
 import Testing
 
 @testable import ServerSupport
@@ -9,7 +10,7 @@ import Testing
     .enabled(if: Namespaces.areAllowed, "needs root, and a kernel that lets it make process namespaces")
 )
 struct FirstProcessTests {
-    private let scratch = Scratch()
+    private let scratch = TemporaryFolder()
     private let tool = CommandLineTool()
 
     private func run(_ script: String, _ options: String...) async throws -> ProgramResult {
@@ -26,7 +27,7 @@ struct FirstProcessTests {
     @Test func `Processes that lose their parent are reaped`() async throws {
         // A process whose parent ends first, and that ends before the command looks.
         let script =
-            "(sleep 0.1 & echo $! > \(scratch.path("orphan"))); while kill -0 $(cat \(scratch.path("orphan"))) "
+            "(sleep 0.1 & echo $! > \(scratch.file("orphan"))); while kill -0 $(cat \(scratch.file("orphan"))) "
             + "2>/dev/null; do sleep 0.01; done; ps -A -o stat= | grep -c Z"
         #expect(try await run(script).output == "0\n")
     }

@@ -14,7 +14,7 @@ import Testing
         var testDescription: String { rawValue }
     }
 
-    private let scratch = Scratch()
+    private let scratch = TemporaryFolder()
     private let tool = CommandLineTool()
 
     init() {
@@ -32,30 +32,30 @@ import Testing
             import signal, time
             end = time.monotonic() + 900
             for number in (signal.SIGTERM, signal.SIGINT): signal.signal(number, \(trap))
-            log = open('\(scratch.path("log"))', 'a', buffering=1)
+            log = open('\(scratch.file("log"))', 'a', buffering=1)
             while time.monotonic() < end:
                 log.write('first\\n')
                 time.sleep(0.004)
             """
         scratch.create(name + ".py", program)
         // The shell waits for a pipeline whatever happens, but not for what it has started in the background.
-        let job = "python3 \(scratch.path(name + ".py")) " + (ignoresTerm ? "&\nwait\n" : "| cat\n")
+        let job = "python3 \(scratch.file(name + ".py")) " + (ignoresTerm ? "&\nwait\n" : "| cat\n")
         scratch.create(name, job)
     }
 
     /// Ends one command while another waits for its lock.
     private func round(_ worker: String, _ ending: Ending) async throws {
-        try? FileManager.default.removeItem(atPath: scratch.path("log"))
+        try? FileManager.default.removeItem(atPath: scratch.file("log"))
         // A request to end has the same effect on `timeout` as its time limit.
         let limit = ending == .timeout ? "exec timeout 900 " : "exec "
-        let run = "run --store \(tool.store) --kill-after 300ms --quiet name -- sh \(scratch.path(worker))"
+        let run = "run --store \(tool.store) --kill-after 300ms --quiet name -- sh \(scratch.file(worker))"
         let command = "\(limit)\(CommandLineTool.path) \(run)"
         let first =
             ending == .controlC
             ? Task {
                 _ = try await TerminalSession.run(
                     ["sh", "-c", command],
-                    [.await(scratch.path("second")), .type(TerminalSession.controlC)]
+                    [.await(scratch.file("second")), .type(TerminalSession.controlC)]
                 )
             }
             : Task {
@@ -65,13 +65,13 @@ import Testing
                 }
             }
         #expect(await eventually { scratch.contains("log") }, "the first command never ran")
-        let note = "echo second >> \(scratch.path("log")); sleep 0.03"
+        let note = "echo second >> \(scratch.file("log")); sleep 0.03"
         let second = try tool.start("run", "--quiet", "name", "--", "sh", "-c", note)
         try await tool.waitUntil("name", holders: 1, waiters: 1)
         scratch.create("second")
         try await first.value
         #expect(try await second.finished().exitCode == 0)
-        try? FileManager.default.removeItem(atPath: scratch.path("second"))
+        try? FileManager.default.removeItem(atPath: scratch.file("second"))
         let log = scratch.text("log").split(separator: "\n")
         let handOver = try #require(log.firstIndex(of: "second"))
         #expect(!log[handOver...].contains("first"), "the first command went on beside the second")
@@ -108,12 +108,12 @@ import Testing
 
     @Test func `Members are asked to end before they are killed, also if only the command was`() async throws {
         let member = """
-            trap 'touch \(scratch.path("cleaned")); exit' TERM
-            touch \(scratch.path("log"))
+            trap 'touch \(scratch.file("cleaned")); exit' TERM
+            touch \(scratch.file("log"))
             while :; do sleep 0.02; done
             """
         scratch.create("member", member)
-        let script = "echo $$ > \(scratch.path("command")); sh \(scratch.path("member")) | cat; true"
+        let script = "echo $$ > \(scratch.file("command")); sh \(scratch.file("member")) | cat; true"
         let holder = try tool.start("run", "--quiet", "name", "--", "sh", "-c", script)
         #expect(await eventually { scratch.contains("log") })
         sendSignal(SIGKILL, to: try #require(scratch.number("command")))
@@ -122,7 +122,7 @@ import Testing
     }
 
     @Test func `Processes that a command leaves in the background on purpose run without the lock`() async throws {
-        let script = "sleep 900 & echo $! > \(scratch.path("background"))"
+        let script = "sleep 900 & echo $! > \(scratch.file("background"))"
         // Not `tool.run`: it ends when all who have got descriptors from it have ended.
         let run = [CommandLineTool.path, "run", "--store", tool.store, "name", "--", "sh", "-c", script]
         #expect(try await runProgram(run).exitCode == 0)

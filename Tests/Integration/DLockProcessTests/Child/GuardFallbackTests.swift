@@ -52,7 +52,7 @@ import Testing
 
     @Test func `After a suspension the guard ends a command whose time has passed`() async throws {
         let tool = CommandLineTool()
-        let script = "echo $$ > \(tool.scratch.path("command")); exec sleep 600"
+        let script = "echo $$ > \(tool.scratch.file("command")); exec sleep 600"
         let arguments = ["run", "--hold-at-most", "30m", "name", "--", "sh", "-c", script]
         let holder = try tool.start(arguments, environment: system.environment)
         let command = try await tool.scratch.awaitNumber("command")

@@ -7,12 +7,12 @@ import Testing
 
 /// The guard acts when `dlock` itself cannot.
 @Suite(.timeLimit(.minutes(10))) struct GuardTests {
-    private let scratch = Scratch()
+    private let scratch = TemporaryFolder()
     private let tool = CommandLineTool()
 
     /// Starts a command that notes its number.
     private func start(_ options: [String], script: String = "exec sleep 900") async throws -> (RunningProcess, Int32) {
-        let note = "echo $$ > \(scratch.path("command")); \(script)"
+        let note = "echo $$ > \(scratch.file("command")); \(script)"
         let process = try tool.start(["run"] + options + ["name", "--", "sh", "-c", note])
         return (process, try await scratch.awaitNumber("command"))
     }
@@ -31,7 +31,7 @@ import Testing
     }
 
     @Test func `A command is asked to end before the guard kills it`() async throws {
-        let script = "trap 'touch \(scratch.path("asked")); exit 0' TERM; while :; do sleep 0.02; done"
+        let script = "trap 'touch \(scratch.file("asked")); exit 0' TERM; while :; do sleep 0.02; done"
         // The shortest time that leaves the command the whole 5 s between TERM and KILL.
         let (process, command) = try await start(["--hold-at-most", "15s"], script: script)
         process.signal(SIGSTOP)
@@ -42,7 +42,7 @@ import Testing
     }
 
     @Test func `A lock whose dlock was killed is free once the group is gone`() async throws {
-        let script = "(trap '' TERM INT HUP; echo $$ > \(scratch.path("member")); sleep 900 | cat) & wait"
+        let script = "(trap '' TERM INT HUP; echo $$ > \(scratch.file("member")); sleep 900 | cat) & wait"
         let (process, command) = try await start([], script: script)
         process.signal(SIGKILL)
         let next = try await tool.run("run", "name", "--", "sh", "-c", "ps -o stat= -p \(command) || echo none")
@@ -94,7 +94,7 @@ import Testing
     func `A member that the guard cannot see is alive`() async throws {
         // As under sudo: a member of the group that runs as root, below a /proc that hides it, while dlock and the
         // guard run as nobody.
-        let folder = scratch.path("shared")
+        let folder = scratch.file("shared")
         let script = """
             mount -t proc -o hidepid=2 proc /proc || exit 70
             mkdir -m 711 \(folder) && mkdir -m 700 \(folder)/locks && chown 65534 \(folder)/locks
@@ -108,7 +108,7 @@ import Testing
             rm \(folder)/member
             $nobody --wait \(waitTimeoutSeconds) name -- true; echo "afterwards: $?"
             """
-        _ = chmod(scratch.path(""), 0o711)
+        _ = chmod(scratch.path, 0o711)
         let result = try await runProgram(["unshare", "--mount", "sh", "-c", script])
         #expect(result.output == "while it lives: 75\nafterwards: 0\n", "exit code \(result.exitCode)")
     }

@@ -6,11 +6,11 @@ import Testing
 
 /// An operator pauses a command, or a `dlock` that waits, and lets it go on: nothing else stops.
 @Suite(.timeLimit(.minutes(10))) struct PauseTests {
-    private let scratch = Scratch()
+    private let scratch = TemporaryFolder()
     private let tool = CommandLineTool()
 
     @Test func `A paused command does not stop the script around dlock`() async throws {
-        let command = "echo $$ > \(scratch.path("command")); until [ -e \(scratch.path("go")) ]; do sleep 0.01; done"
+        let command = "echo $$ > \(scratch.file("command")); until [ -e \(scratch.file("go")) ]; do sleep 0.01; done"
         let run = "\(CommandLineTool.path) run --store \(tool.store) name -- sh -c '\(command)'"
         // The shell has a process group of its own, which is not orphaned, as the jobs of a CI runner have.
         let result = try await runProgram(["sh", "-c", "\(run); echo after"]) { _ in
@@ -34,7 +34,7 @@ import Testing
     @Test func `A waiter that is asked to stop stops alone`() async throws {
         let holder = try await tool.hold("name")
         let run = "\(CommandLineTool.path) run --store \(tool.store) name -- true"
-        let script = "\(run) & echo $! > \(scratch.path("waiter")); wait $!; echo $?"
+        let script = "\(run) & echo $! > \(scratch.file("waiter")); wait $!; echo $?"
         let result = try await runProgram(["sh", "-c", script]) { shell in
             guard (try? await tool.waitUntil("name", waiters: 1)) != nil, let pid = scratch.number("waiter") else {
                 return

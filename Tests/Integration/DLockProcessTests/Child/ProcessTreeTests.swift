@@ -87,10 +87,10 @@ import Testing
         wait
         """
 
-    private let scratch = Scratch()
+    private let scratch = TemporaryFolder()
 
     init() {
-        _ = chmod(scratch.path(""), 0o755)
+        _ = chmod(scratch.path, 0o755)
         _ = chmod(scratch.create("work", Self.work), 0o644)
         scratch.create("script", "\"$@\"\necho finished\n")
         scratch.create("Makefile", "all:\n\tsh work; true\n")
@@ -131,7 +131,7 @@ import Testing
         let line = "echo dlock=$$ >&2; exec dlock run \(column.options) \(row.name) \(row.command)"
         // Without a terminal, which sudo would take over.
         let process = try tool.startShell(
-            "cd \(scratch.path("")) && setsid -w sh -c \"$LINE\"; code=$?; \(Self.noting("ended")); exit $code",
+            "cd \(scratch.path) && setsid -w sh -c \"$LINE\"; code=$?; \(Self.noting("ended")); exit $code",
             environment: ["LINE": line, "SHELL": "/bin/sh", "LC_ALL": "C"]
         )
         try await process.waitForErrors("work=")

@@ -1,11 +1,12 @@
 import SystemCLibrary
+import TestSupport
 import Testing
 
 @testable import ServerSupport
 
 /// Supervision by a program of its own, as its parent process sees it.
 @Suite("Supervision from outside", .timeLimit(.minutes(10))) struct SupervisionTests {
-    private let scratch = Scratch()
+    private let scratch = TemporaryFolder()
     private let tool = CommandLineTool()
 
     @Test func `Closed streams stay closed, and ignored signals ignored`() async throws {
@@ -20,9 +21,9 @@ import Testing
 
     @Test func `Killing the program ends the child, its descendants in the group and the guard`() async throws {
         let script = """
-            echo $$ > \(scratch.path("child"))
+            echo $$ > \(scratch.file("child"))
             trap '' TERM HUP INT
-            (sleep 1000 & echo $! > \(scratch.path("descendant")); wait) &
+            (sleep 1000 & echo $! > \(scratch.file("descendant")); wait) &
             wait
             """
         var guardian: Int32?
@@ -39,7 +40,7 @@ import Testing
 
     @Test func `No process remains when the child has ended`() async throws {
         var guardian: Int32?
-        let script = "touch \(scratch.path("ready")); while ! test -e \(scratch.path("go")); do sleep 0.02; done"
+        let script = "touch \(scratch.file("ready")); while ! test -e \(scratch.file("go")); do sleep 0.02; done"
         _ = try await runProgram(tool.supervising + ["sh", "-c", script]) { pid in
             _ = await eventually { scratch.contains("ready") }
             guardian = children(of: pid).max()

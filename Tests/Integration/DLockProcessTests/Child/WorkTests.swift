@@ -32,15 +32,15 @@ import Testing
         "nohup": "bash -c 'set -m; nohup sh -c \"NOTE nohup\" >/dev/null 2>&1 &'",
     ]
 
-    private let scratch = Scratch()
+    private let scratch = TemporaryFolder()
     private let tool = CommandLineTool()
 
     init() {
         // The scripts are read by a shell, not executed. A fork of this process for another test may have the file open
         // for writing, and executing it would then fail with ETXTBSY.
-        let note = "\(scratch.path("note")) "
+        let note = "\(scratch.file("note")) "
         let lines = [Self.left, Self.workers].flatMap(\.values).map { $0.replacing("NOTE ", with: "exec sh \(note)") }
-        scratch.create("note", "#!/bin/sh\necho $$ > \(scratch.path("$1"))\nexec sleep 300\n")
+        scratch.create("note", "#!/bin/sh\necho $$ > \(scratch.file("$1"))\nexec sleep 300\n")
         scratch.create("script", "#!/bin/sh\n" + lines.joined(separator: "\n") + "\nwait\n")
     }
 
@@ -70,7 +70,7 @@ import Testing
 
     @Test(arguments: [SIGTERM, SIGKILL])
     func `The next holder begins only when all processes of the command have ended`(_ signal: Int32) async throws {
-        let holder = try tool.start("run", "--kill-after", "200ms", "name", "--", "sh", scratch.path("script"))
+        let holder = try tool.start("run", "--kill-after", "200ms", "name", "--", "sh", scratch.file("script"))
         #expect(await eventually { haveAllBegun })
         let workers = try pids(of: Self.workers)
         holder.signal(signal)
@@ -83,7 +83,7 @@ import Testing
     func `The next holder waits for what is left of a command that another process has killed`(
         _ signal: Int32
     ) async throws {
-        let holder = try tool.start("run", "--kill-after", "200ms", "name", "--", "sh", scratch.path("script"))
+        let holder = try tool.start("run", "--kill-after", "200ms", "name", "--", "sh", scratch.file("script"))
         #expect(await eventually { haveAllBegun })
         // Once its parent is dead, the worker with its own session cannot be told from a daemon.
         let session = try #require(scratch.number("session"))
@@ -102,7 +102,7 @@ import Testing
     @Test(arguments: [ChildOrder.terminate, .kill])
     func `All processes of a command end when the lock is lost`(_ order: ChildOrder) async throws {
         let (orders, holder) = AsyncStream.makeStream(of: ChildOrder.self)
-        async let exit = supervise(["sh", ByteString(scratch.path("script"))], environment: .inherited, orders: orders)
+        async let exit = supervise(["sh", ByteString(scratch.file("script"))], environment: .inherited, orders: orders)
         #expect(await eventually { haveAllBegun })
         holder.yield(order)
         if order == .terminate {
@@ -139,8 +139,8 @@ import Testing
     func `A command that forks all the time leaves nothing behind`(_ signal: Int32) async throws {
         scratch.create("forker", Self.forker)
         for round in 0..<Self.rounds {
-            let mark = scratch.path("mark-\(round)")
-            let holder = try tool.start("run", "--quiet", "name", "--", "python3", scratch.path("forker"), mark, "0")
+            let mark = scratch.file("mark-\(round)")
+            let holder = try tool.start("run", "--quiet", "name", "--", "python3", scratch.file("forker"), mark, "0")
             #expect(await eventually { scratch.contains("mark-\(round)") })
             holder.signal(signal)
             let next = try await tool.run("run", "--quiet", "name", "--", "ps", "-A", "-o", "stat=,pid=,args=")
@@ -153,7 +153,7 @@ import Testing
 
     @Test func `A worker in a group of its own is asked to end before it is killed`() async throws {
         let cleaning =
-            "trap \"touch \(scratch.path("cleaned")); exit\" TERM; touch \(scratch.path("ready")); while :; do sleep 0.02; done"
+            "trap \"touch \(scratch.file("cleaned")); exit\" TERM; touch \(scratch.file("ready")); while :; do sleep 0.02; done"
         let holder = try tool.start("run", "name", "--", "sh", "-c", "timeout 300 sh -c '\(cleaning)'; true")
         #expect(await eventually { scratch.contains("ready") })
         holder.signal(SIGTERM)
@@ -165,7 +165,7 @@ import Testing
     /// which orphans the worker in the process group of `timeout`. The orphan needs its own TERM to clean up before
     /// KILL.
     @Test func `Before a planned KILL, an orphan is asked to end while the command still runs`() async throws {
-        let parent = "timeout 300 sh \(scratch.path("note")) worker; true"
+        let parent = "timeout 300 sh \(scratch.file("note")) worker; true"
         let script = "trap : TERM; sh -c '\(parent)'; read line"
         let holder = try tool.start("run", "--replaceable", "--kill-after=5m", "name", "--", "sh", "-c", script)
         let worker = try await scratch.awaitNumber("worker")
@@ -178,7 +178,7 @@ import Testing
     /// The same orphan, but no KILL is planned while the command runs. `dlock` then sends no early TERM, since many
     /// programs take a second one to mean "end at once".
     @Test func `After a forwarded TERM, an orphan is left to the command while that runs`() async throws {
-        let parent = "timeout 300 sh \(scratch.path("note")) worker; true"
+        let parent = "timeout 300 sh \(scratch.file("note")) worker; true"
         let script = "trap : TERM; sh -c '\(parent)'; sleep 0.5; echo orphaned; read line"
         let holder = try tool.start("run", "name", "--", "sh", "-c", script)
         let worker = try await scratch.awaitNumber("worker")
@@ -193,7 +193,7 @@ import Testing
     /// can clean up only if `dlock` sends CONT once more.
     @Test func `A paused program of a script that stops once more after TERM is continued`() async throws {
         let lines = [
-            "trap 'kill -STOP $$; echo cleaned' TERM", "echo $$ > \(scratch.path("paused"))", "kill -STOP $$", ":",
+            "trap 'kill -STOP $$; echo cleaned' TERM", "echo $$ > \(scratch.file("paused"))", "kill -STOP $$", ":",
         ]
         let wrapper = scratch.create("wrapper", lines.joined(separator: "\n"))
         let holder = try tool.start("run", "name", "--", "sh", "-c", "trap : TERM; sh \(wrapper); true")
@@ -221,7 +221,7 @@ import Testing
     /// The inner guard has to release the inner lock. While it is stopped, the outer lock must stay busy (exit code
     /// 75).
     @Test func `The lock of an outer dlock lasts until the guard of the inner one has done its work`() async throws {
-        let script = "echo $PPID > \(scratch.path("inner")); echo $$ > \(scratch.path("command")); exec sleep 300"
+        let script = "echo $PPID > \(scratch.file("inner")); echo $$ > \(scratch.file("command")); exec sleep 300"
         let outer = try tool.start("run", "outer", "--", CommandLineTool.path, "run", "inner", "--", "sh", "-c", script)
         let (inside, command) = (try await scratch.awaitNumber("inner"), try await scratch.awaitNumber("command"))
         let guardian = try #require(children(of: inside).first { $0 != command })
@@ -235,7 +235,7 @@ import Testing
 
     @Test(arguments: [true, false])
     func `When dlock and its guard are both killed the whole group dies`(_ guardFirst: Bool) async throws {
-        let script = "sh -c 'echo $$ > \(scratch.path("member")); exec sleep 300' | cat"
+        let script = "sh -c 'echo $$ > \(scratch.file("member")); exec sleep 300' | cat"
         let holder = try tool.start("run", "name", "--", "sh", "-c", script)
         let member = try await scratch.awaitNumber("member")
         // The command and the guard. `member` is a further process in the command's process group.

@@ -1,4 +1,5 @@
 import Foundation
+import TestSupport
 import Testing
 
 @testable import ServerSupport
@@ -13,8 +14,8 @@ import Testing
     .enabled(if: FileManager.default.isExecutableFile(atPath: "/bin/systemd-tmpfiles"), "needs systemd-tmpfiles")
 )
 struct CleanerTests {
-    private let scratch = Scratch()
-    private var folder: String { scratch.path("store") }
+    private let scratch = TemporaryFolder()
+    private var folder: String { scratch.file("store") }
 
     /// Runs the cleaner with an age limit of 0, so that every file is old. The file `rubbish` proves that it has
     /// worked.

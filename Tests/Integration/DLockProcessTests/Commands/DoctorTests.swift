@@ -48,7 +48,7 @@ import Testing
     /// The store file, normally `/etc/dlock/store`, names the machine's store. `DLOCK_STORE` overrides it, so a process
     /// with another value does not exclude the others.
     @Test func `A variable that hides the store of the machine gets a warning`() throws {
-        let folder = try TemporaryFolder()
+        let folder = TemporaryFolder()
         let file = StoreFile(path: try folder.file("store", "redis://db1\n", mode: 0o644))
         func findings(_ variable: String?) throws -> [Finding] {
             let environment: (String) -> String? = { $0 == "DLOCK_STORE" ? variable : nil }

@@ -1,6 +1,7 @@
 import DistributedLocks
 import Foundation
 import LockStores
+import TestSupport
 import Testing
 
 @testable import ServerSupport
@@ -40,7 +41,7 @@ import Testing
 
     @Test(arguments: ["<&-", ">&-", "2>&-", "<&- >&- 2>&-", "</dev/null >/dev/full 2>/dev/full"])
     func `With closed or full streams`(_ streams: String) async throws {
-        let mark = tool.scratch.path("mark")
+        let mark = tool.scratch.file("mark")
         let finished = try await tool.shell("dlock run x -- sh -c 'echo > \"\(mark)\"; exit 7' \(streams)")
         #expect(finished.exitCode == 7)
         #expect(FileManager.default.fileExists(atPath: mark))

@@ -1,4 +1,5 @@
 import Foundation
+import TestSupport
 import Testing
 
 @testable import ServerSupport
@@ -36,7 +37,7 @@ import Testing
             dlock run -n backup -- true
             echo $?
             """
-        let file = tool.scratch.path("script")
+        let file = tool.scratch.file("script")
         // Written by another process: a fork of this one, for another test, would keep the file open for writing, and a
         // file that is open for writing cannot be executed.
         let writing = #"printf '%s\n' "$TEXT" > "$FILE" && chmod 700 "$FILE""#

@@ -104,7 +104,7 @@ import Testing
     }
 
     @Test func `Commands that wait for each other report it`() async throws {
-        let folder = tool.scratch.path("")
+        let folder = tool.scratch.path
         // Waits until the other one holds its lock, too.
         let nested = "touch $0/$1; until [ -e $0/$2 ]; do sleep 0.01; done; dlock run $3 -- true"
         func nest(_ outer: String, _ other: String, _ inner: String, _ options: String = "") throws -> RunningProcess {

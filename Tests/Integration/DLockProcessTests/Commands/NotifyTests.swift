@@ -21,7 +21,7 @@ import Testing
     @Test(arguments: [false, true])
     func `A standby is ready and names the leader, and only a standby feeds the watchdog`(isAbstract: Bool) async throws
     {
-        let address = (isAbstract ? "@" : "") + tool.scratch.path("notify")
+        let address = (isAbstract ? "@" : "") + tool.scratch.file("notify")
         let manager = try tool.startShell("exec python3 -c '\(Self.manager)'", environment: ["ADDRESS": address])
         try await manager.waitForOutput("listening")
         let first = try await tool.hold("e", "--label", "first")

@@ -41,7 +41,7 @@ import Testing
         let holder = try await tool.hold("x")
         var waiters: [RunningProcess] = []
         for number in 1...4 {
-            let log = "echo \(number) >> '\(tool.scratch.path("log"))'"
+            let log = "echo \(number) >> '\(tool.scratch.file("log"))'"
             waiters.append(try tool.start("run", "x", "--", "sh", "-c", log))
             try await tool.waitUntil("x", waiters: number)
         }
@@ -74,7 +74,7 @@ import Testing
     }
 
     @Test func `A killed dlock's command has ended before another process gets the lock`() async throws {
-        let log = tool.scratch.path("beats")
+        let log = tool.scratch.file("beats")
         // A grandchild that ignores everything it can, and shows that it is alive by growing a file.
         let beat = "trap '' TERM HUP INT; while :; do echo >> '\(log)'; done"
         let holder = try tool.start("run", "x", "--", "sh", "-c", "sh -c \"\(beat)\" & wait")

@@ -33,7 +33,7 @@ import Testing
             counts = {signal.SIGTERM: 0, signal.SIGUSR1: 0}
             def note(number, _): counts[number] += 1
             for number in counts: signal.signal(number, note)
-            open("\(tool.scratch.path("ready"))", "w").write(f"{os.getpid()}\\n")
+            open("\(tool.scratch.file("ready"))", "w").write(f"{os.getpid()}\\n")
             while not counts[signal.SIGUSR1]: time.sleep(0.005)
             print(counts[signal.SIGTERM])
             """
@@ -104,7 +104,7 @@ import Testing
     }
 
     @Test func `A missing interpreter is not a missing command`() async throws {
-        let path = tool.scratch.path("job")
+        let path = tool.scratch.file("job")
         for (text, message) in [
             (
                 "#!/bin/sh\r\ntrue\r\n",

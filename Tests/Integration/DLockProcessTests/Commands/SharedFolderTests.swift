@@ -6,14 +6,14 @@ import Testing
 
 /// `?group=`, with users that have no entry in the user database.
 @Suite(.timeLimit(.minutes(10)), .enabled(if: geteuid() == 0, "needs root")) struct SharedFolderTests {
-    private let scratch = Scratch()
+    private let scratch = TemporaryFolder()
     private let tool: CommandLineTool
 
-    init() { tool = CommandLineTool(store: "file://\(scratch.path("it's%20shared"))?group=41000") }
+    init() { tool = CommandLineTool(store: "file://\(scratch.file("it's%20shared"))?group=41000") }
 
     /// Runs the command that the error for a missing folder ends in.
     private func prepare() async throws {
-        #expect(chmod(scratch.path(""), 0o755) == 0)
+        #expect(chmod(scratch.path, 0o755) == 0)
         let refused = try await tool.run("status", "gpu")
         try #require(refused.exitCode == 77)
         #expect(try await tool.shell(refused.errors.components(separatedBy: "as root, run: ").last ?? "").exitCode == 0)
@@ -65,7 +65,7 @@ import Testing
         #expect(try await tool.run("doctor", "--json").output.contains("job.note needs chgrp 41000 and chmod 660"))
         let other = try await start("run x true", as: 41_001, group: 41_009).finished()
         #expect(other.exitCode == 77 && other.errors.contains("usermod -aG 41000"))
-        let plain = try await tool.run("run", "--store", scratch.path("it's shared"), "x", "true")
+        let plain = try await tool.run("run", "--store", scratch.file("it's shared"), "x", "true")
         #expect(plain.exitCode == 77 && plain.errors.contains("?group=41000"))
     }
 }

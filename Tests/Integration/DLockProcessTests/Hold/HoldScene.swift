@@ -19,10 +19,10 @@ enum HoldScene {
         sourceLocation: SourceLocation = #_sourceLocation,
         meanwhile: (RunningProcess) async throws -> Void = { _ in }
     ) async throws {
-        let folder = Scratch()
+        let folder = TemporaryFolder()
         folder.create("scene", [prelude, scene, "await all_ended"].joined(separator: "\n"))
         let process = try tool.startShell(
-            "cd \(folder.path("")) && exec unshare --pid --kill-child --mount-proc bash scene",
+            "cd \(folder.path) && exec unshare --pid --kill-child --mount-proc bash scene",
             environment: ["SH": shell, "PROJECT": PackageRoot.path]
         )
         try await meanwhile(process)

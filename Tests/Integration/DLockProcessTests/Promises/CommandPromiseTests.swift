@@ -66,7 +66,7 @@ import Testing
             let status = try await tool.run("run", "x", "--", "true", environment: [name: wrong])
             if status.exitCode == DLockExit.usage, status.errors.contains(name) { lines.insert("\(name) is read") }
         }
-        let kubeconfig = ["KUBECONFIG": tool.scratch.path("no-kubeconfig")]
+        let kubeconfig = ["KUBECONFIG": tool.scratch.file("no-kubeconfig")]
         let refused = try await tool.run("status", "--store", "kubernetes:", "x", environment: kubeconfig)
         if refused.errors.contains("no-kubeconfig") { lines.insert("KUBECONFIG is read") }
         var output = try await tool.run("run", "--also", "y", "x", "--", "env").output
@@ -101,8 +101,8 @@ import Testing
 
     @Test(.enabled(if: geteuid() == 0, "needs root"))
     func `Every promised member of the JSON output exists for a group's folder`() async throws {
-        let scratch = Scratch()
-        let folder = scratch.path("group")
+        let scratch = TemporaryFolder()
+        let folder = scratch.file("group")
         try #require(mkdir(folder, 0o700) == 0 && chown(folder, 0, 41_000) == 0 && chmod(folder, 0o2770) == 0)
         let tool = CommandLineTool(store: "file://\(folder)?group=41000")
         try PromisedList.groupJSON.expect(in: try await tool.poolFields(in: "a pool"))

@@ -10,7 +10,7 @@ import Testing
 @Suite(.timeLimit(.minutes(10))) struct ServerCertificateTests {
     /// As `openssl` prints it.
     private static func fingerprint(of path: String) async throws -> String {
-        let folder = try TemporaryFolder()
+        let folder = TemporaryFolder()
         let file = folder.file("fingerprint")
         try await blocking {
             try ChildProgram.run(["openssl", "x509", "-in", path, "-noout", "-fingerprint", "-sha256", "-out", file])

@@ -127,7 +127,7 @@ import Testing
         let certificates = try await TestCertificates.make()
         let options = TestRedisServer.Options(tls: .init(certificates: certificates, clients: .must))
         try await TestRedisServer.with(.system, options) { server in
-            let folder = try TemporaryFolder()
+            let folder = TemporaryFolder()
             try folder.write("PING\r\nQUIT\r\n", to: "in")
             var words = ["sh", "-c", #"exec openssl s_client -quiet -verify_return_error "$@" <"$IN" >"$OUT""#, "sh"]
             words[2] = words[2].replacing("$IN", with: folder.file("in")).replacing("$OUT", with: folder.file("out"))

@@ -25,7 +25,7 @@ struct FailoverScript {
 
     /// Starts the script with the first sentinel, and with variables such as `REDISCLI_AUTH=secret`.
     init(_ group: TestSentinels, variables: [String] = [], holdingAfter command: String = "") throws {
-        folder = try TemporaryFolder()
+        folder = TemporaryFolder()
         try folder.write("", to: "commands")
         try folder.write(Self.wrapper, to: "timeout")
         chmod(folder.file("timeout"), 0o700)

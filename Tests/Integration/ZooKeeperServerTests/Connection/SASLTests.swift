@@ -101,7 +101,7 @@ import Testing
     }
 
     @Test func `A holder and a waiter keep their nodes through a restart with a new password`() async throws {
-        let folder = try TemporaryFolder()
+        let folder = TemporaryFolder()
         let file = try folder.file("password", "s3cret\n")
         try await TestZooKeeperServer.with(Self.options(isRequired: true)) { server in
             let url = url("app@", at: server.address, "&auth=sasl&acl=creator&session-timeout=1h&password-file=\(file)")
@@ -116,7 +116,7 @@ import Testing
     @Test func `A holder whose logins are rejected does not keep its lock, and recovers with the password`()
         async throws
     {
-        let folder = try TemporaryFolder()
+        let folder = TemporaryFolder()
         let file = try folder.file("password", "s3cret\n")
         try await TestZooKeeperServer.with(Self.options(isRequired: true)) { server in
             try await ZooKeeperProxy.with(server) { proxy in

@@ -17,7 +17,7 @@ extension EnsembleTests {
             _ name: String,
             at url: String
         ) async throws -> (exitCode: Int32?, text: String) {
-            let folder = try TemporaryFolder()
+            let folder = TemporaryFolder()
             let output = try Descriptors.appending(to: folder.file("output"))
             defer { close(output) }
             let words = [PackageRoot.program("dlock"), "run", "--store", url] + options + [name, "--", "true"]

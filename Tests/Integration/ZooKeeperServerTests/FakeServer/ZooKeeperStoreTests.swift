@@ -121,7 +121,7 @@ import Testing
     }
 
     @Test func `A waiter whose new password does not open the node before its own is denied`() async throws {
-        let folder = try TemporaryFolder()
+        let folder = TemporaryFolder()
         let file = try folder.file("password", "first\n")
         try await FakeZooKeeperServer.with { server in
             let url = "zookeeper://alice@\(server.addresses)/locks?password-file=\(file)&acl=creator&timeout=30s"

@@ -11,7 +11,7 @@ import Testing
     @Test func `A holder and a waiter go on with a password file that was rewritten, and the server gets the new one`()
         async throws
     {
-        let folder = try TemporaryFolder()
+        let folder = TemporaryFolder()
         let file = try folder.file("password", "first-secret\n")
         let server = try await SharedZooKeeper.server()
         try await ZooKeeperProxy.with(server) { proxy in

@@ -95,7 +95,7 @@ import Testing
 
     /// Whether a client with TLS is answered at a port.
     private func isAnswered(_ port: Int, _ certificates: TestCertificates, hasCertificate: Bool) async throws -> Bool {
-        let folder = try TemporaryFolder()
+        let folder = TemporaryFolder()
         let script = #"{ echo srvr; sleep 1; } | openssl s_client -quiet -verify_return_error "$@" >"$0""#
         var words = ["-connect", "127.0.0.1:\(port)", "-verify_ip", "127.0.0.1"]
         words += ["-CAfile", certificates.authority.certificate]

@@ -4,11 +4,7 @@ import TestSupport
 import Testing
 
 @Suite struct SmallFileTests {
-    private let folder: TemporaryFolder
-
-    init() throws {
-        folder = try TemporaryFolder()
-    }
+    private let folder = TemporaryFolder()
 
     private func refusal(_ path: String, _ protection: SmallFile.Protection = .secret) -> String? {
         do throws(LockError) {

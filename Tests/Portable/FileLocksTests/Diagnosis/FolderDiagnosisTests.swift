@@ -5,11 +5,11 @@ import Testing
 @testable import TestSupport
 
 @Suite struct FolderDiagnosisTests {
-    private let temporary: TemporaryDirectory
+    private let temporary: TemporaryFolder
     private let path: String
 
-    init() throws {
-        temporary = try TemporaryDirectory()
+    init() {
+        temporary = TemporaryFolder()
         path = temporary.path + "/store"
     }
 

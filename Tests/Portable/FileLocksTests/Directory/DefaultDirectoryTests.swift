@@ -12,7 +12,7 @@ import Testing
     }
 
     @Test func `On Linux the folder of root is in the runtime directory, and never below the home`() throws {
-        let run = try TemporaryFolder()
+        let run = TemporaryFolder()
         #expect(DirectoryPath.standard(user: 0, runtimeDirectory: run.path) { "/root" } == run.path + "/dlock")
         #expect(DirectoryPath.standard(user: 0, runtimeDirectory: run.file("missing")) { "/root" } == "/tmp/dlock-0")
     }

@@ -20,7 +20,7 @@ import Testing
     }
 
     @Test func `Creating a file in a removed directory fails`() throws {
-        let folder = try TemporaryFolder()
+        let folder = TemporaryFolder()
         let directory = try Descriptor.open(folder.path, O_RDONLY | O_DIRECTORY)
         try #require(rmdir(folder.path) == 0)
         #expect(throws: PlatformErrno(code: ENOENT)) { try Descriptor.open("file", in: directory, O_RDWR | O_CREAT) }

@@ -63,9 +63,9 @@ import Testing
             let idle = try claim("idle")
             _ = try await b.take(idle)
             _ = try await b.release(idle)
-            TemporaryDirectory.write(Array("hello".utf8), to: room.path + "/locks/foreign.lock")
-            TemporaryDirectory.write([], to: room.path + "/locks/empty.lock")
-            TemporaryDirectory.write([], to: room.path + "/locks/note.txt")
+            Files.write(Array("hello".utf8), to: room.path + "/locks/foreign.lock")
+            Files.write([], to: room.path + "/locks/empty.lock")
+            Files.write([], to: room.path + "/locks/note.txt")
             #expect(try await b.list().map(\.name.text) == ["../x", "A", "b", long, "🔒"])
         }
     }
@@ -86,7 +86,7 @@ import Testing
         #expect(try await a.release(one) == .notFound)
         #expect(try await b.status(of: three.name).waiters.isEmpty)
         await b.close()
-        #expect(TemporaryDirectory.entries(room.path + "/sessions").isEmpty)
+        #expect(Files.entries(room.path + "/sessions").isEmpty)
     }
 
     @Test func `A waiter for a lock of its own store ends with the closing, and is not granted`() async throws {
@@ -103,7 +103,7 @@ import Testing
             try room.store { $0.tickInterval = .seconds(3_600) }, try room.store { $0.tickInterval = .seconds(3_600) }
         )
         _ = try await a.take(try claim("x"))
-        let pipe = try #require(TemporaryDirectory.entries(room.path + "/sessions").first { $0.hasSuffix(".wake") })
+        let pipe = try #require(Files.entries(room.path + "/sessions").first { $0.hasSuffix(".wake") })
         let waiter = try await b.queue(try claim("x"))
         // As long as it is open for writing, the kernel does not report the session's end.
         let duplicate = open("\(room.path)/sessions/\(pipe)", O_RDWR | O_NONBLOCK | O_CLOEXEC)
@@ -125,7 +125,7 @@ import Testing
         }
         #expect(try await waiter.value.grant != nil)
         await b.close()
-        #expect(TemporaryDirectory.entries(room.path + "/sessions").isEmpty)
+        #expect(Files.entries(room.path + "/sessions").isEmpty)
     }
 
     @Test func `A store can be made and closed without being used`() async throws {
@@ -140,8 +140,8 @@ import Testing
         let store = try room.store()
         let (one, two) = (try claim(String(repeating: "a", count: 400)), try claim(String(repeating: "a", count: 401)))
         _ = try await store.take(one)
-        let bytes = TemporaryDirectory.contents(room.path + "/locks/" + LockFileName.encode(one.name))
-        TemporaryDirectory.write(bytes, to: room.path + "/locks/" + LockFileName.encode(two.name))
+        let bytes = Files.contents(room.path + "/locks/" + LockFileName.encode(one.name))
+        Files.write(bytes, to: room.path + "/locks/" + LockFileName.encode(two.name))
         await #expect(throws: LockError.self) { try await store.acquire(two) }
         await store.close()
     }

@@ -12,7 +12,7 @@ import Testing
         room = try StoreRoom()
     }
 
-    private var files: [String] { TemporaryDirectory.entries(room.path + "/locks") }
+    private var files: [String] { Files.entries(room.path + "/locks") }
 
     @Test func `Work ran once although the store that ran it was closed`() async throws {
         let (first, second) = (try LockService(room.store()), try LockService(room.store()))

@@ -34,7 +34,7 @@ import Testing
     }
 
     @Test func `A slot of a lock file with one flipped bit is ignored, and the other slot is used`() throws {
-        let bytes = TemporaryDirectory.contents(folder.room.path + "/locks/held.lock")
+        let bytes = Files.contents(folder.room.path + "/locks/held.lock")
         let slots = [Array(bytes.prefix(4_096)), Array(bytes.suffix(4_096))]
         #expect(FormerLockFile(slots: slots)?.waiters.count == 2)
         // The header has 32 bytes, and gives the length of the record at offset 16.
@@ -53,7 +53,7 @@ import Testing
         let store = try folder.storeInThePast()
         _ = try await store.take(try claim("other"))
         try await waitUntil("swept") {
-            TemporaryDirectory.entries(folder.room.path + "/locks") == ["other.lock"]
+            Files.entries(folder.room.path + "/locks") == ["other.lock"]
         }
         #expect(try await store.take(try claim("idle")).token.rawValue == 1_797_971_137_470_351)
         await store.close()

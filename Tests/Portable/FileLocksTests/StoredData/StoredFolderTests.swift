@@ -18,7 +18,7 @@ import Testing
     }
 
     @Test func `Living holders and waiters are seen as the version that wrote them saw them`() async throws {
-        let list = Data(TemporaryDirectory.contents(folder.room.path + "/list.json"))
+        let list = Data(Files.contents(folder.room.path + "/list.json"))
         let expected = try JSONDecoder().decode([ListedStatus].self, from: list)
         #expect(expected.map(\.name) == ["kept", "plain", "ring"] && expected[2].waiters.count == 10)
         let sessions = folder.revive()
@@ -47,10 +47,10 @@ import Testing
     /// These files have no version number, so a later version can only append to them.
     @Test func `What a newer version adds to the files of tokens and sessions is passed over, and kept`() async throws {
         let path = folder.room.path
-        let tokens = TemporaryDirectory.contents(path + "/tokens")
-        TemporaryDirectory.write(tokens + [1, 2, 3], to: path + "/tokens")
-        for name in TemporaryDirectory.entries(path + "/sessions") where name.hasSuffix(".alive") {
-            TemporaryDirectory.write([1, 2, 3], to: "\(path)/sessions/\(name)")
+        let tokens = Files.contents(path + "/tokens")
+        Files.write(tokens + [1, 2, 3], to: path + "/tokens")
+        for name in Files.entries(path + "/sessions") where name.hasSuffix(".alive") {
+            Files.write([1, 2, 3], to: "\(path)/sessions/\(name)")
         }
         let sessions = folder.revive()
         let store = try folder.storeInThePast()
@@ -59,7 +59,7 @@ import Testing
         #expect(try await store.take(removed, .none).token.rawValue == 1_797_971_638_526_929)
         _ = try await store.release(removed)
         await store.close()
-        let raised = TemporaryDirectory.contents(path + "/tokens")
+        let raised = Files.contents(path + "/tokens")
         #expect(raised.count == 19 && raised.suffix(3) == [1, 2, 3] && raised != tokens + [1, 2, 3])
         sessions.end()
     }
@@ -93,7 +93,7 @@ import Testing
     /// The end of the claim that is kept without a process.
     private var kept: KeptUntil {
         get throws {
-            let page = QueuePage(bytes: TemporaryDirectory.contents(folder.room.path + "/locks/kept.lock"))
+            let page = QueuePage(bytes: Files.contents(folder.room.path + "/locks/kept.lock"))
             return try #require(page.entry(at: QueuePage.Control.size)?.tag.kept)
         }
     }
@@ -133,7 +133,7 @@ import Testing
 
     @Test(arguments: ["plain", "ring", "kept", "idle"])
     func `A stored queue is written again byte for byte`(_ name: String) throws {
-        let bytes = TemporaryDirectory.contents("\(folder.room.path)/locks/\(name).lock")
+        let bytes = Files.contents("\(folder.room.path)/locks/\(name).lock")
         let first = QueuePage(bytes: Array(bytes.prefix(QueuePage.size)))
         let control = try #require(first.control)
         var written = QueuePage()

@@ -10,7 +10,7 @@ import Testing
 /// killed, not only the first one.
 @Suite struct SubprocessTests {
     @Test func `A credential plugin that times out leaves no descendant`() async throws {
-        let folder = try TemporaryFolder()
+        let folder = TemporaryFolder()
         defer { withExtendedLifetime(folder) {} }
         // All processes of the plugin keep this pipe open, so its end shows that they have exited.
         try #require(mkfifo(folder.file("pipe"), 0o600) == 0)

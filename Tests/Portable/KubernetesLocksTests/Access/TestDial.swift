@@ -30,7 +30,7 @@ struct TestDial {
     }
 
     private func failure(at peer: ScriptedPeer) async throws -> ConnectionFailure? {
-        let folder = try TemporaryFolder()
+        let folder = TemporaryFolder()
         defer { withExtendedLifetime(folder) {} }
         let configuration = try configuration(in: folder)
         let cluster = try Cluster(configuration, clock: .continuous)

@@ -5,11 +5,7 @@ import TestSupport
 import Testing
 
 @Suite struct PasswordTests {
-    private let folder: TemporaryFolder
-
-    init() throws {
-        folder = try TemporaryFolder()
-    }
+    private let folder = TemporaryFolder()
 
     private static func find(
         _ written: String?,

@@ -7,11 +7,7 @@ import Testing
 @testable import NetworkSupport
 
 @Suite struct TLSClientTests {
-    private let folder: TemporaryFolder
-
-    init() throws {
-        folder = try TemporaryFolder()
-    }
+    private let folder = TemporaryFolder()
 
     private func message(_ change: (inout ServerTLS) -> Void) -> String {
         var tls = ServerTLS()

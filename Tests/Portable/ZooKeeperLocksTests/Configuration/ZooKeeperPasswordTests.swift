@@ -10,7 +10,7 @@ import Testing
     private typealias Configuration = ZooKeeperConfiguration
 
     @Test func `The password is in the URL, a file, a variable that is named, or the usual one`() throws {
-        let folder = try TemporaryFolder()
+        let folder = TemporaryFolder()
         let path = try folder.file("password", "secret\nmore\n")
         let passwords = [
             "u:s@a": Password("s", source: .given),

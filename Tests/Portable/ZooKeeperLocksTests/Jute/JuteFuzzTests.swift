@@ -1,6 +1,6 @@
 import Foundation
 import NIOCore
-import TestSupport
+import NetworkTestSupport
 import Testing
 
 @testable import ZooKeeperFake
@@ -9,25 +9,11 @@ import Testing
 /// Recorded frames. Their mutations are in `FuzzTests`.
 @Suite struct JuteFuzzTests {
     /// What servers have sent, and what is none, by the names of their files.
-    static let corpus: [(name: String, bytes: [UInt8])] = {
-        guard let folder = Bundle.module.resourceURL?.appending(path: "Corpus"),
-            let names = try? FileManager.default.contentsOfDirectory(atPath: folder.path)
-        else { return [] }
-        return names.filter { $0.hasSuffix(".jute") }.sorted().compactMap { name in
-            (try? Data(contentsOf: folder.appending(path: name))).map { (name, Array($0)) }
-        }
-    }()
+    static let corpus = RecordedBytes.corpus(of: .module, suffix: ".jute")
 
     @Test func `The corpus exists, and decodes the same wherever it is cut`() async {
         #expect(Self.corpus.count >= 20)
-        for (name, bytes) in Self.corpus {
-            let whole = Framing(bytes)
-            for index in 0...bytes.count {
-                if index % 50 == 0 { await Task.yield() }
-                #expect(Framing(bytes.cut(at: index)) == whole, "\(name), cut at \(index)")
-            }
-            #expect(Framing(bytes.pieces(of: 1)) == whole, "\(name), byte by byte")
-        }
+        for file in Self.corpus { await file.expectSameWhereverCut { Framing($0) } }
         #expect(Set(Self.corpus.compactMap { Framing($0.bytes).failure }).count >= 3)
     }
 

@@ -44,7 +44,7 @@ package final class ContestLog: Sendable {
     private let file: Int32
 
     package init() throws {
-        folder = try TemporaryFolder()
+        folder = TemporaryFolder()
         file = try Descriptors.appending(to: folder.file("log"))
     }
 

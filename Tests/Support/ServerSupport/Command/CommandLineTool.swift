@@ -9,7 +9,7 @@ struct CommandLineTool: Sendable {
     static let path = staticPath ?? PackageRoot.program("dlock")
 
     /// For other files of the test.
-    let scratch = Scratch()
+    let scratch = TemporaryFolder()
     /// The folder of the store, or its URL.
     let store: String
     /// More environment variables for each process.
@@ -17,7 +17,7 @@ struct CommandLineTool: Sendable {
 
     /// Uses a folder that does not exist yet, unless a store is named.
     init(store: String? = nil) {
-        let folder = scratch.path("store")
+        let folder = scratch.file("store")
         self.store = store ?? folder
     }
 

@@ -1,4 +1,5 @@
 import SystemCLibrary
+import TestSupport
 
 @testable import DLockCommands
 
@@ -17,10 +18,10 @@ struct ProgramResult: Sendable {
 /// - Returns: How it ended, and what it wrote to its standard output.
 /// - Throws: If there is no `sh`, or if the test is cancelled.
 func runProgram(_ arguments: [String], onStart: (Int32) async -> Void = { _ in }) async throws -> ProgramResult {
-    let scratch = Scratch()
+    let scratch = TemporaryFolder()
     let (events, mailbox) = AsyncStream.makeStream(of: ChildEvent.self)
     let child = try await ChildProcess.launch(
-        ["sh", "-c", "exec \"$@\" > \"$0\"", ByteString(scratch.path("output"))] + arguments.map { ByteString($0) },
+        ["sh", "-c", "exec \"$@\" > \"$0\"", ByteString(scratch.file("output"))] + arguments.map { ByteString($0) },
         environment: .inherited,
         terminal: nil
     ) { event in

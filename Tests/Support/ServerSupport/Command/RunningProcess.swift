@@ -6,35 +6,27 @@ import Testing
 /// A child process under test, which is killed if it still runs when this object goes away. Its output goes to files,
 /// so that it never blocks on a pipe that nobody reads. Each wait throws after a timeout, with the output so far.
 final class RunningProcess: Sendable {
-    private let process = Process()
+    private let program: ChildProgram
+    private let arguments: [String]
     private let input: FileHandle
     /// The other end of `input`. Without a reader, a line to a process that has exited would end all tests by SIGPIPE.
     private let inputReader: FileHandle
-    private let scratch = Scratch()
+    private let scratch = TemporaryFolder()
 
-    /// Starts a program, with the environment variables of this process and more.
+    /// Starts a program in a process group of its own, with the environment variables of this process and more.
     init(_ arguments: [String], environment: [String: String] = [:]) throws {
-        let ends = try Self.pipe()
-        (inputReader, input) = ends
-        process.executableURL = URL(fileURLWithPath: arguments[0])
-        process.arguments = Array(arguments.dropFirst())
-        process.environment = ProcessInfo.processInfo.environment.merging(environment) { $1 }
-        process.standardInput = ends.reading
-        let streams = try ["output", "errors"].map { [scratch] name in
-            FileHandle(fileDescriptor: try Descriptors.appending(to: scratch.path(name)), closeOnDealloc: true)
-        }
-        process.standardOutput = streams[0]
-        process.standardError = streams[1]
-        try process.run()
-        // The child has its own copies. These would stay open for as long as Foundation keeps the `Process`.
-        for stream in streams { try? stream.close() }
+        self.arguments = arguments
+        (inputReader, input) = try Self.pipe()
+        let output = try Descriptors.appending(to: scratch.file("output"))
+        defer { close(output) }
+        let errors = try Descriptors.appending(to: scratch.file("errors"))
+        defer { close(errors) }
+        let words = ["/usr/bin/env"] + environment.map { "\($0)=\($1)" } + arguments
+        let reader = inputReader.fileDescriptor
+        program = try ChildProgram(words, input: reader, output: output, errors: errors, leadsGroup: true)
     }
 
-    deinit {
-        if process.isRunning { kill(process.processIdentifier, SIGKILL) }
-    }
-
-    var processID: Int32 { process.processIdentifier }
+    var processID: Int32 { program.pid }
 
     /// The standard output so far.
     var output: String { scratch.text("output") }
@@ -53,7 +45,7 @@ final class RunningProcess: Sendable {
     }
 
     func signal(_ signal: Int32) {
-        kill(processID, signal)
+        program.signal(signal)
     }
 
     /// Waits until its output contains `text`.
@@ -74,12 +66,13 @@ final class RunningProcess: Sendable {
 
     /// Waits for its end.
     func finished() async throws -> Finished {
-        try await wait(for: "the end of \(process.arguments ?? [])") { !process.isRunning }
+        try await wait(for: "the end of \(arguments)") { !program.isRunning }
         for end in [input, inputReader] { try? end.close() }
-        let died = process.terminationReason == .uncaughtSignal
+        let status = try #require(program.exitStatus)
+        let signal = status & 0x7F
         return Finished(
-            exitCode: process.terminationStatus + (died ? 128 : 0),
-            diedOfSignal: died,
+            exitCode: signal == 0 ? status >> 8 : 128 + signal,
+            diedOfSignal: signal != 0,
             output: output,
             errors: errors
         )

@@ -67,7 +67,7 @@ enum PostgresKind: String, CaseIterable, Sendable {
     }
 
     private static func install(_ programs: String) throws -> Installation {
-        let folder = try TemporaryFolder()
+        let folder = TemporaryFolder()
         try Unprivileged.own(folder.path)
         let installation = Installation(programs: programs, folder: folder)
         // Without a locale, messages are the same on every machine. Small log segments make the template cheap to copy.

@@ -12,7 +12,7 @@ final class PreloadedLibrary: Sendable {
 
     /// Blocks until the library is compiled. The time is zero.
     init(_ source: String) throws {
-        folder = try TemporaryFolder()
+        folder = TemporaryFolder()
         let path = "\(PackageRoot.path)/Tests/Support/ServerSupport/Preloading/\(source)"
         let library = URL(fileURLWithPath: folder.file("library.so"))
         try Self.compiled.withLock { compiled in

@@ -6,7 +6,8 @@ import TestSupport
 ///
 /// The child is started by a shell, which leaves a guard behind and then becomes the program itself, under the same
 /// process number. The guard reads from a socket whose other end only this process has. When this process dies, however
-/// it dies, the guard reads the end of the stream, and kills the program.
+/// it dies, the guard reads the end of the stream, and kills the program. The guard is no child of the program, which
+/// may count its children, or wait for all of them.
 package final class ChildProgram: Sendable {
     /// The process number of the program.
     package let pid: Int32
@@ -16,7 +17,7 @@ package final class ChildProgram: Sendable {
     private let ending = Mutex<Int32?>(nil)
 
     package static let launcher = """
-        (read -r word || kill -9 $$) <&3 3<&- >/dev/null 2>&1 &
+        ( (read -r word || kill -9 $$) <&3 3<&- >/dev/null 2>&1 & )
         exec "$@" 3<&-
         """
 
@@ -27,8 +28,10 @@ package final class ChildProgram: Sendable {
     ///   - input: A descriptor to read from; nothing if `nil`.
     ///   - output: The descriptor for its output.
     ///   - errors: The descriptor for its error messages.
+    ///   - leadsGroup: Whether it gets a process group of its own.
     /// - Throws: ``TestFailure`` if there are no more descriptors or processes.
-    package init(_ words: [String], input: Int32? = nil, output: Int32, errors: Int32) throws {
+    package init(_ words: [String], input: Int32? = nil, output: Int32, errors: Int32, leadsGroup: Bool = false) throws
+    {
         let ends = try Descriptors.pair()
         defer { close(ends.theirs) }
         lifeline = ends.ours
@@ -36,7 +39,7 @@ package final class ChildProgram: Sendable {
             let nothing = open("/dev/null", O_RDONLY | O_CLOEXEC)
             defer { close(nothing) }
             let command = ["/bin/sh", "-c", Self.launcher, "sh"] + words
-            pid = try Self.spawn(command, [input ?? nothing, output, errors, ends.theirs])
+            pid = try Self.spawn(command, [input ?? nothing, output, errors, ends.theirs], leadsGroup: leadsGroup)
         } catch {
             close(ends.ours)
             throw error
@@ -48,7 +51,7 @@ package final class ChildProgram: Sendable {
     }
 
     /// Starts a process that has exactly these descriptors, as 0, 1 and so on, and no signal blocked.
-    private static func spawn(_ words: [String], _ descriptors: [Int32]) throws -> pid_t {
+    private static func spawn(_ words: [String], _ descriptors: [Int32], leadsGroup: Bool) throws -> pid_t {
         var actions = posix_spawn_file_actions_t()
         posix_spawn_file_actions_init(&actions)
         defer { posix_spawn_file_actions_destroy(&actions) }
@@ -66,7 +69,8 @@ package final class ChildProgram: Sendable {
         var signals = sigset_t()
         sigemptyset(&signals)
         posix_spawnattr_setsigmask(&attributes, &signals)
-        posix_spawnattr_setflags(&attributes, Int16(POSIX_SPAWN_SETSIGMASK))
+        let flags = POSIX_SPAWN_SETSIGMASK | (leadsGroup ? POSIX_SPAWN_SETPGROUP : 0)
+        posix_spawnattr_setflags(&attributes, Int16(flags))
         var arguments = words.map { strdup($0) } + [nil]
         defer { for argument in arguments { free(argument) } }
         var pid = pid_t()
@@ -141,7 +145,7 @@ package final class ChildProgram: Sendable {
     /// - Parameter words: The program and its arguments.
     /// - Throws: ``TestFailure``, with what it has written, if it does not end well.
     package static func run(_ words: [String]) throws {
-        let folder = try TemporaryFolder()
+        let folder = TemporaryFolder()
         let output = try Descriptors.appending(to: folder.file("output"))
         defer { close(output) }
         let child = try ChildProgram(words, output: output, errors: output)

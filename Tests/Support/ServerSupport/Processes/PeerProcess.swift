@@ -18,7 +18,7 @@ package final class PeerProcess: Sendable {
     ///   - log: The file to append its output to, if that is not to be ``output``.
     /// - Throws: If there are no more descriptors or processes.
     package init(_ words: [String], log: String? = nil) throws {
-        folder = try TemporaryFolder()
+        folder = TemporaryFolder()
         let output = try Descriptors.appending(to: log ?? folder.file("output"))
         let errors = try Descriptors.appending(to: folder.file("errors"))
         let ends = try Descriptors.pair()

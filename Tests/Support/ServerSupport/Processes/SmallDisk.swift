@@ -10,7 +10,7 @@ package final class SmallDisk: Sendable {
     /// - Parameter megabytes: How large it is.
     /// - Throws: If there is no folder to mount it on.
     package init?(megabytes: Int) throws {
-        folder = try TemporaryFolder()
+        folder = TemporaryFolder()
         guard mount("small", folder.path, "tmpfs", 0, "size=\(megabytes)m,mode=700") == 0 else { return nil }
     }
 

@@ -10,7 +10,7 @@ final class NameServers: Sendable {
     private static let headerLength = 12
     private static let addressType: [UInt8] = [0, 1]
 
-    private let scratch = Scratch()
+    private let scratch = TemporaryFolder()
     private let sockets: (silent: Int32, answering: Int32)
     private let hasEnded = Atomic(false)
 
@@ -32,7 +32,7 @@ final class NameServers: Sendable {
             try Descriptors.datagramSocket(Self.port, at: answering)
         )
         let files = ["resolv.conf": "nameserver \(silent)\nnameserver \(answering)\n", "nsswitch.conf": "hosts: dns\n"]
-        for (name, text) in files { try text.write(toFile: scratch.path(name), atomically: false, encoding: .utf8) }
+        for (name, text) in files { try text.write(toFile: scratch.file(name), atomically: false, encoding: .utf8) }
     }
 
     deinit {
@@ -42,7 +42,7 @@ final class NameServers: Sendable {
 
     /// Starts a `dlock` that asks these servers for every name, also for `localhost`. `delay` replaces glibc's 5 s.
     func start(_ arguments: String, of tool: CommandLineTool, delay seconds: Int? = nil) throws -> RunningProcess {
-        let mounts = ["resolv.conf", "nsswitch.conf"].map { "mount --bind \(scratch.path($0)) /etc/\($0)" }
+        let mounts = ["resolv.conf", "nsswitch.conf"].map { "mount --bind \(scratch.file($0)) /etc/\($0)" }
         let script = (mounts + ["exec dlock \(arguments)"]).joined(separator: " && ")
         let options = seconds.map { "timeout:\($0)" } ?? ""
         let environment = ["SCRIPT": script, "RES_OPTIONS": options]

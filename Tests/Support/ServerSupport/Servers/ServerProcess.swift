@@ -15,7 +15,7 @@ package final class ServerProcess: Sendable {
     package init(port: Int? = nil, hasTLS: Bool, disk: SmallDisk?) throws {
         self.port = try port ?? Descriptors.freePort()
         tlsPort = hasTLS ? try Descriptors.freePort() : nil
-        folder = try TemporaryFolder()
+        folder = TemporaryFolder()
         dataFolder = disk?.file("data") ?? folder.file("data")
         try emptyDataFolder()
     }

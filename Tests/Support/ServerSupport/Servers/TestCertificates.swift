@@ -30,7 +30,7 @@ package final class TestCertificates: Sendable {
     private let folder: TemporaryFolder
 
     private init(_ names: [String], _ flaw: Flaw) throws {
-        folder = try TemporaryFolder()
+        folder = TemporaryFolder()
         authority = Self.pair("authority", folder)
         server = Self.pair("server", folder)
         client = Self.pair("client", folder)

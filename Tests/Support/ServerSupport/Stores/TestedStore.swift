@@ -21,7 +21,7 @@ enum TestedStore: String, CaseIterable, Sendable {
     /// Gives the body the URL of an empty store.
     func withURL(_ client: ClientOptions = ClientOptions(), _ body: (String) async throws -> Void) async throws {
         guard self == .folder else { return try await withServer(.direct) { try await body($0.url(for: client)) } }
-        let folder = try TemporaryFolder()
+        let folder = TemporaryFolder()
         try await body(folder.file("store"))
         withExtendedLifetime(folder) {}
     }

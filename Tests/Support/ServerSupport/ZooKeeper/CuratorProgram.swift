@@ -23,7 +23,7 @@ enum CuratorProgram {
     }
 
     private static func compile(_ classPath: String) throws -> String {
-        let folder = try TemporaryFolder()
+        let folder = TemporaryFolder()
         Leftovers.remove(atExit: folder)
         let source = "\(PeerProcess.folder)/CuratorPeer.java"
         let javac = try JavaProgram.executable("javac")

@@ -31,7 +31,7 @@ final class ZooKeeperInspector: Sendable {
     /// - Parameter addresses: The servers (`127.0.0.1:2181,127.0.0.1:2182`).
     /// - Throws: If the program is missing.
     init(_ addresses: String) throws {
-        folder = try TemporaryFolder()
+        folder = TemporaryFolder()
         let errors = try Descriptors.appending(to: folder.file("errors"))
         let ends = try Descriptors.pair()
         defer { for descriptor in [errors, ends.theirs] { close(descriptor) } }

@@ -50,10 +50,10 @@ extension LockError {
 
 /// Several stores in one directory: as many sessions, as if they were processes.
 struct StoreRoom {
-    let directory: TemporaryDirectory
+    let directory: TemporaryFolder
 
     init() throws {
-        directory = try TemporaryDirectory()
+        directory = TemporaryFolder()
     }
 
     var path: String { directory.path + "/locks" }

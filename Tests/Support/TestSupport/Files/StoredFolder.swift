@@ -13,7 +13,7 @@ struct StoredFolder {
     }
 
     private static func copy(_ source: String, to target: String) {
-        let names = TemporaryDirectory.entries(source)
+        let names = Files.entries(source)
         mkdir(target, 0o700)
         for name in names {
             var info = stat()
@@ -33,7 +33,7 @@ struct StoredFolder {
         let parts = target.split(separator: "@")
         let file = open(String(parts[0]), O_WRONLY | O_CREAT | O_CLOEXEC, 0o600)
         defer { close(file) }
-        let bytes = TemporaryDirectory.contents(source)
+        let bytes = Files.contents(source)
         pwrite(file, bytes, bytes.count, parts.count > 1 ? off_t(parts[1]) ?? 0 : 0)
     }
 
@@ -51,7 +51,7 @@ final class LivingSessions {
     private var files: [Int32] = []
 
     init(in directory: String) {
-        for name in TemporaryDirectory.entries(directory) {
+        for name in Files.entries(directory) {
             let file = open("\(directory)/\(name)", O_RDWR | O_NONBLOCK | O_CLOEXEC)
             if name.hasSuffix(".alive") { _ = flock(file, LOCK_EX | LOCK_NB) }
             files.append(file)

@@ -1,20 +1,10 @@
 import Foundation
 import SystemCLibrary
 
-/// A fresh directory, removed with everything in it when the last reference goes.
-final class TemporaryDirectory: Sendable {
-    private let folder: TemporaryFolder
-
-    init() throws {
-        folder = try TemporaryFolder()
-    }
-
-    var path: String { folder.path }
-
-    /// The entries of a directory below this one.
-    func entries(_ name: String = "") -> [String] { Self.entries(path + "/" + name) }
-
-    static func entries(_ path: String) -> [String] {
+/// Reads and writes files by their paths, where a test needs no error.
+package enum Files {
+    /// The sorted names in a directory; none if there is no such directory.
+    package static func entries(_ path: String) -> [String] {
         ((try? FileManager.default.contentsOfDirectory(atPath: path)) ?? []).sorted()
     }
 
@@ -30,7 +20,9 @@ final class TemporaryDirectory: Sendable {
     }
 
     /// All bytes of a file; empty if there is none.
-    static func contents(_ path: String) -> [UInt8] { Array(FileManager.default.contents(atPath: path) ?? Data()) }
+    package static func contents(_ path: String) -> [UInt8] {
+        Array(FileManager.default.contents(atPath: path) ?? Data())
+    }
 
     /// Replaces a file's contents, in place.
     static func write(_ bytes: [UInt8], to path: String) {
