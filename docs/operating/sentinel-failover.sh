@@ -15,6 +15,13 @@ set -u
 server_options=''
 sentinel_options=''
 
+case ${1-} in
+-h | --help)
+    sed -n '3,/^# shellcheck/{/^# shellcheck/!s/^# \{0,1\}//p;}' "$0"
+    exit 0
+    ;;
+esac
+
 name=${1:?the name of the primary is missing}
 first_sentinel=${2:?the host of a sentinel is missing}:${3:-26379}
 server_password=${REDISCLI_AUTH-}
