@@ -140,14 +140,20 @@ import Testing
     }
 
     @Test func `The first refusal counts`() throws {
+        // After a wrong password, the server refuses all further commands.
         let wrong = RESPValue.error(RESPError(text: "WRONGPASS invalid username-password pair"))
-        #expect(try Self.refusal([wrong] + Self.rest, "denied").contains("password is wrong"))
-        for (index, step) in ["subscribe", "probe"].enumerated() {
-            var rest = Self.rest
-            rest[index + 2] = .error(RESPError(text: "NOPERM no such channel"))
-            let reason = try Self.refusal([Self.hello()] + rest, "denied")
-            #expect(reason.contains(step) && reason.contains("no such channel") && reason.contains("&dlock:*"))
-        }
+        let anonymous = Self.rest.map { _ in RESPValue.error(RESPError(text: "NOAUTH Authentication required.")) }
+        #expect(try Self.refusal([wrong] + anonymous, "denied").contains("password is wrong"))
+
+        var rest = Self.rest
+        rest[3] = .error(RESPError(text: "NOPERM cannot send"))
+        let ofProbe = try Self.refusal([Self.hello()] + rest, "denied")
+        #expect(ofProbe.contains("probe (needs +subscribe +publish &dlock:*): cannot send"))
+
+        rest[2] = .error(RESPError(text: "NOPERM cannot listen"))
+        let ofBoth = try Self.refusal([Self.hello()] + rest, "denied")
+        #expect(ofBoth.contains("subscribe (needs +subscribe +publish &dlock:*): cannot listen"))
+        #expect(!ofBoth.contains("cannot send"))
     }
 
     @Test func `A sentinel is asked in the greeting, after the subscriptions`() throws {
