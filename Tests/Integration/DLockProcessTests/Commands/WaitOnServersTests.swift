@@ -4,8 +4,8 @@ import Testing
 
 @testable import ServerSupport
 
-/// `dlock wait` blocks until a lock is free. On a server store it must learn of that from a notification, without
-/// polling. If it missed the notification, its next regular read would come only after 15 or 30 s.
+/// `dlock wait` blocks until a lock is free. On a server store it must learn of that from a notification, and read the
+/// lock only rarely: every 30 s, on Kubernetes every 15 s, and on PostgreSQL every 5 s.
 ///
 /// A scene has a real server, a proxy that counts the requests of `dlock`, and a direct client (`other`).
 @Suite(.timeLimit(.minutes(10))) struct WaitOnServersTests {
@@ -14,12 +14,13 @@ import Testing
         case exclusive, readers, permit, pool
         /// With `holdAtLeast`: the store keeps the lock for 6 s from its grant, even if it is released earlier.
         case exclusiveAtLeast, readersAtLeast
+
+        var isKept: Bool { self == .exclusiveAtLeast || self == .readersAtLeast }
     }
 
     /// Holds the lock while the body runs.
     private func holding(_ hold: Hold, in scene: any Scene, _ body: () async throws -> Void) async throws {
-        let isKept = hold == .exclusiveAtLeast || hold == .readersAtLeast
-        let options = LockOptions(ttl: .seconds(600), holdAtLeast: isKept ? .seconds(6) : nil)
+        let options = LockOptions(ttl: .seconds(600), holdAtLeast: hold.isKept ? .seconds(6) : nil)
         let locks = try scene.other.readWriteLock(scene.name, options: options)
         switch hold {
         case .exclusive, .exclusiveAtLeast: try await locks.write.withLockInCurrentTask { _ in try await body() }
@@ -36,8 +37,37 @@ import Testing
         }
     }
 
+    /// How long `dlock wait` must go without a read. With `--soak` it is nearly the time between two regular reads.
+    private func quietTime(on store: TestedStore, _ hold: Hold) -> Duration {
+        // The release has to come before `holdAtLeast` has passed. Polling would read at least once a second.
+        if hold.isKept { return .seconds(2) }
+        // One way of holding is enough to show slower polling in the usual run.
+        let usual = hold == .exclusive ? 4 : 2
+        return switch store {
+        case .postgres: .seconds(sized(usual, soak: 4))
+        case .kubernetes: .seconds(sized(usual, soak: 13))
+        default: .seconds(sized(usual, soak: 27))
+        }
+    }
+
+    /// Waits until no read has come for `time`. A slow machine only delays that, whereas it could change a count.
+    private func waitForPauseInReads(of time: Duration, in scene: any Scene) async throws {
+        var count = scene.count(of: .status)
+        var lastRead = ContinuousClock.now
+        try await waitUntil("\(time) without a read", details: { "after \(count) reads" }) {
+            let now = ContinuousClock.now
+            let latestCount = scene.count(of: .status)
+            if latestCount == count { return now - lastRead >= time }
+            count = latestCount
+            lastRead = .now
+            return false
+        }
+    }
+
     @Test(arguments: TestedStore.servers, Hold.allCases)
-    func `dlock wait does not poll, and ends when the lock is free`(_ store: TestedStore, _ hold: Hold) async throws {
+    func `dlock wait reads a held lock only rarely, and ends when it is free`(_ store: TestedStore, _ hold: Hold)
+        async throws
+    {
         try await store.withScene(isConnected: false) { scene in
             let tool = try scene.target.tool(ClientOptions(hosts: scene.network.address))
             let start = ContinuousClock.now
@@ -45,13 +75,14 @@ import Testing
             try await holding(hold, in: scene) {
                 waiter = try tool.start("wait", scene.name)
                 try await waiter?.waitForErrors("waiting for")
-                // Polling would read at least once a second.
-                try await waitUntil("two seconds without a read") {
-                    let before = scene.count(of: .status)
-                    try await Task.sleep(for: .seconds(2))
-                    return scene.count(of: .status) == before
+                let quietTime = quietTime(on: store, hold)
+                try await waitForPauseInReads(of: quietTime, in: scene)
+                let count = scene.count(of: .status)
+                #expect(count > 0)
+                // After a long pause the next regular read is near, and would hide a missed notification.
+                if quietTime > .seconds(5) {
+                    try await waitUntil("a regular read") { scene.count(of: .status) > count }
                 }
-                #expect(scene.count(of: .status) > 0)
             }
 
             // The lock is free by `end`, also with `holdAtLeast`. PostgreSQL is read every 5 s in any case, so
