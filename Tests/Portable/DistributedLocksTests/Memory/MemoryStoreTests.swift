@@ -1,5 +1,6 @@
 import DistributedLocksTesting
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import DistributedLocks
@@ -133,7 +134,7 @@ import Testing
     }
 
     @Test func `A forced release reports the loss to the holder, and hands the lock on`() async throws {
-        guard case .granted(let grant) = try await store.acquire(request(1)) else { return }
+        let grant = try #require(try await store.acquire(request(1)).grant)
         let heard = Recorder<LossReason>()
         grant.lossSignal?.listen { heard.add($0) }
         let second = try request(2)
@@ -148,7 +149,7 @@ import Testing
     }
 
     @Test func `Closing ends waits, reports the loss to holders, and refuses later requests`() async throws {
-        guard case .granted(let grant) = try await store.acquire(request(1)) else { return }
+        let grant = try #require(try await store.acquire(request(1)).grant)
         let heard = Recorder<LossReason>()
         grant.lossSignal?.listen { heard.add($0) }
         let second = try request(2)
@@ -191,7 +192,7 @@ import Testing
         _ = try await store.release(first.claim)
         var tokens: Set<FencingToken> = []
         for wait in waits {
-            guard case .granted(let grant) = try await wait.value else { continue }
+            let grant = try #require(try await wait.value.grant)
             tokens.insert(grant.token)
         }
         #expect(tokens.count == 1)
@@ -221,7 +222,7 @@ import Testing
     @Test func `A claim is kept for the requested time, and then goes to the next waiter`() async throws {
         let store = MemoryStore(clock: clock.leaseClock)
         let (first, second) = (try request(1), try request(2))
-        guard case .granted(let grant) = try await store.acquire(first) else { return }
+        let grant = try #require(try await store.acquire(first).grant)
         let heard = Recorder<LossReason>()
         grant.lossSignal?.listen { heard.add($0) }
         #expect(try await store.release(first.claim, after: .seconds(60)) == .removed)
@@ -241,7 +242,7 @@ import Testing
 
     @Test func `Claims of a process store last until they are released`() async throws {
         let store = MemoryStore(clock: clock.leaseClock)
-        guard case .granted(let grant) = try await store.acquire(request(1)) else { return }
+        let grant = try #require(try await store.acquire(request(1)).grant)
         clock.jump(to: .at(1_000_000))
         #expect(grant.validity == .unlimited)
         #expect(try await store.release(grant.claim) == .removed)
