@@ -27,6 +27,23 @@ import Testing
         #expect(left.value == 1 && joined.value == 1 && scenario.losses.isEmpty)
     }
 
+    @Test func `A primary whose replacement a sentinel announces is left at once, before the next poll`() {
+        let scenario = Scenario(processes: 1, lasting: .seconds(8), topology: .sentinel)
+        scenario.want(by: 0, at: .zero, for: .seconds(6))
+        // The client polls shortly after each full second.
+        scenario.at(.milliseconds(2_500)) {
+            scenario.redis.onPromotion = nil
+            scenario.redis.promote(1)
+            for sentinel in scenario.redis.sentinels { sentinel.learnPrimary() }
+        }
+        let old = scenario.redis.instances[0]
+        let left = scenario.count(from: .milliseconds(2_499), to: .milliseconds(2_600)) { -old.connections.count }
+        scenario.at(.seconds(4)) { scenario.redis.follow(0, 1) }
+        scenario.run()
+        #expect(left.value == 1)
+        #expect(scenario.losses.isEmpty)
+    }
+
     @Test func `A client asks a sentinel once a second, and for its peers every ten seconds`() {
         let scenario = Scenario(processes: 1, lasting: .seconds(14), topology: .sentinel)
         scenario.want(by: 0, at: .zero)

@@ -15,7 +15,8 @@ import Testing
 @Suite struct SentinelTests {
     private static let ttl = Duration.seconds(120)
 
-    @Test func `Leases and waits follow a failover and the way back, and the former primary is left at once`()
+    /// `SentinelCheckTests` checks in simulated time how soon the clients leave.
+    @Test func `Leases and waits follow a failover and the way back, and clients leave a former primary that lives`()
         async throws
     {
         try await TestSentinels.with { group in
@@ -25,10 +26,17 @@ import Testing
                 #expect(try await clients[0].status(of: "job").server == first.address)
                 let line = ServingLine("job", timeout: .seconds(200))
                 for number in 0..<4 { try await line.join(clients[1 + number % 2], number, ttl: Self.ttl) }
+                // Keeps the sentinels from demoting the former primary and from ending its connections, which would
+                // move even a client that ignores the failover.
+                try await first.must("ACL", "SETUSER", "default", "-slaveof", "-replicaof", "-client|kill")
                 let second = try await group.forceFailover()
-                // The clients move without a request of their own. The sentinels would end their old connections only
-                // some seconds later.
+                // The clients move without a request of their own.
                 try await second.waitForClients(3)
+                try await waitUntil("a former primary without clients") {
+                    try await first.command(["PUBSUB", "CHANNELS", "dlock:*"]) == .array([])
+                }
+                #expect(try await first.info("role") == "master")
+                try await first.must("ACL", "SETUSER", "default", "+@all")
                 #expect(try await clients[0].status(of: "job").server == second.address)
                 // Demotes the former primary at once, which the sentinels would do only after a delay. Priority 0 for
                 // the other replica then makes the next failover return to `first`.
