@@ -63,28 +63,37 @@ import Testing
         #expect(told.count == 2)
     }
 
-    /// The test does not fix which request is younger, so it checks only that exactly one gives up.
-    @Test func `The younger request gives up if its lock yields in a deadlock, and the older one goes on`() async throws
+    /// The seeds vary the random owner IDs, which must decide only between requests of the same age.
+    @Test(arguments: [1, 2, 3, 4] as [UInt64])
+    func `The younger request gives up if its lock yields in a deadlock, and the older one goes on`(seed: UInt64)
+        async throws
     {
+        let configuration = LockConfiguration.testing { [clock] configuration in
+            configuration.random = RandomSource(SeededGenerator(seed: seed))
+            configuration.wallClock = clock.wallClock
+        }
+        let service = LockService(store, configuration: configuration)
         let options = LockOptions(yieldsInDeadlock: true)
-        func hold(_ outer: String, thenWaitFor inner: String) -> Task<Void, any Error> {
-            Task { [service, clock] in
+        func hold(_ outer: String, for time: Duration, thenWaitFor inner: String) -> Task<Void, any Error> {
+            Task { [clock] in
                 try await service.lock(outer, options: options).withLock { _ in
-                    try await clock.settle { try await service.status(of: inner).holders.count == 1 }
+                    try await clock.sleep(for: time)
                     try await service.lock(inner, options: options).withLock { _ in }
                 }
             }
         }
-        let tasks = [hold("a", thenWaitFor: "b"), hold("b", thenWaitFor: "a")]
+        // The task with the younger request has the older hold, which must not count.
+        let younger = hold("a", for: .milliseconds(600), thenWaitFor: "b")
+        await clock.advance(by: .milliseconds(100))
+        let older = hold("b", for: .milliseconds(100), thenWaitFor: "a")
+        await clock.advance(by: .milliseconds(600))
         try await untilWaiting("a", "b")
-        await clock.advance(by: .milliseconds(1_100))
-        var errors: [LockError] = []
-        for task in tasks {
-            do { try await task.value } catch let error as LockError { errors.append(error) }
-        }
-        guard errors.count == 1, case .busy(_, let contention) = errors[0] else {
-            Issue.record("not one has given up: \(errors)"); return
-        }
+        // The older request finds the deadlock first.
+        await clock.advance(by: .seconds(1))
+        let error = await #expect(throws: LockError.self) { try await younger.value }
+        try await older.value
+        guard case .busy(let name, let contention) = error else { throw try #require(error) }
+        #expect(name.text == "b")
         #expect(contention.deadlock != nil && contention.holders.count == 1)
         #expect(try await store.list().isEmpty)
     }
