@@ -5,6 +5,7 @@ import TestSupport
 import Testing
 
 @testable import KubernetesFake
+@testable import KubernetesLocks
 
 /// Simulations of the Kubernetes store in which the first waiters of a queue are dead. They must be removed together,
 /// and not by one timeout each, while live waiters keep their order, as their tokens show.
@@ -65,6 +66,18 @@ import Testing
         }
     }
 
+    /// The claims that a write has removed from the queue before they held the lock.
+    private func removedWaiters(in simulation: KubernetesSimulation) -> Set<OwnerID> {
+        var removed: Set<OwnerID> = []
+        var queued: [OwnerID] = []
+        for change in simulation.cluster.leases.history {
+            let record = Annotation(of: change.after)?.record ?? LockRecord()
+            removed.formUnion(queued.filter { record[$0] == nil })
+            queued = record.entries.filter(\.isQueued).map(\.owner)
+        }
+        return removed
+    }
+
     /// Process 0 tries the lock four times a second after its release, so it finds the expired offer without waiting
     /// for a heartbeat. The deadline is therefore shorter than in the test above.
     @Test func `A client that only tries the lock removes dead waiters, but no live one`() {
@@ -75,14 +88,30 @@ import Testing
                     $0.want("a", waitLimit: .zero, for: .zero)
                 }
             }
+            // The live waiters stand still until after the first offer has expired, so none of them makes the roll call.
+            for number in 7...12 { simulation.at(Self.release, number) { $0.pause(for: .seconds(5)) } }
+            var calledCount = 0
+            simulation.after(Self.release + .milliseconds(4_900)) {
+                let lease = simulation.cluster.leases.objects["a"]
+                calledCount = lease.flatMap(Annotation.init(of:))?.record.waiters.count(where: \.isCalled) ?? 0
+            }
             var tokens: [FencingToken] = []
+            var owners: [OwnerID] = []
             simulation.after(Self.release + .seconds(15)) {
-                tokens = simulation.users.filter { $0.process.number > 6 }.compactMap(\.token)
+                let live = simulation.users.filter { $0.process.number > 6 }
+                tokens = live.compactMap(\.token)
+                owners = live.compactMap(\.owner)
             }
             simulation.run()
             #expect(simulation.violation == nil, "seed \(seed)")
+            // Of the 36 waiters, the first has missed its offer, and the second has the next one.
+            #expect(calledCount == 34, "seed \(seed)")
             #expect(tokens.count == 6, "seed \(seed)")
             #expect(tokens == tokens.sorted(), "seed \(seed)")
+            // A removed waiter that lives returns to its place, so the order of the tokens would not show its removal.
+            let removed = removedWaiters(in: simulation)
+            #expect(removed.count == 30, "seed \(seed)")
+            #expect(removed.isDisjoint(with: owners), "seed \(seed)")
         }
     }
 }
