@@ -91,8 +91,8 @@ import Testing
             let waiter = Task { [next] in try await other.acquire(next) }
             try await waitUntil("a watch") { try await other.client.watchCount() == 2 }
             let deadline = store.clock.now.advanced(by: waitTimeout)
-            guard case .children(let nodes) = try await store.client.send(.getChildren(path: "/job"), until: deadline)
-            else { return }
+            let reply = try await store.client.send(.getChildren(path: "/job"), until: deadline)
+            guard case .children(let nodes) = reply else { throw TestFailure("no list of nodes: \(reply)") }
             let order = try #require(ContenderOrder.order(of: nodes))
             #expect(order.count == 2)
             _ = try await store.client.send(.multi(order.map { .delete(path: "/job/\($0)") }), until: deadline)
@@ -117,12 +117,16 @@ import Testing
     @Test func `A waiter that begins at once requeues or loses the lock if its node is deleted with the holder's`()
         async throws
     {
-        try await Self.deleteTogether(beginsLater: false) { _, first, second in
-            // A higher token means that the waiter has queued anew. Otherwise it must learn of the loss.
-            guard second.token.rawValue <= first.token.rawValue + 2 else { return }
-            let loss = Latch<LossReason>()
-            second.lossSignal?.listen { loss.open($0) }
-            try await waitUntil("the loss") { loss.current == .removed }
+        try await Self.deleteTogether(beginsLater: false) { store, first, second in
+            let hasQueuedAnew = second.token.rawValue > first.token.rawValue + 2
+            if hasQueuedAnew {
+                let status = try await store.status(of: first.claim.name)
+                #expect(status.holders.map(\.token) == [second.token])
+            } else {
+                let loss = Latch<LossReason>()
+                second.lossSignal?.listen { loss.open($0) }
+                try await waitUntil("the loss") { loss.current == .removed }
+            }
         }
     }
 }
