@@ -89,9 +89,10 @@ import Testing
         let guarded = try await schema.connect()
         try await guarded.run("BEGIN; SELECT dlock.guard('0', \(token))")
         try await database.run("UPDATE dlock.names SET token = 8e15")
-        #expect(try await run((0..<8).map { request("release", $0) }, on: database).allSatisfy { $0 == ["released"] })
+        let releases = try await run((0..<8).map { request("release", $0) }, on: database)
+        #expect(releases == Array(repeating: ["released"], count: 8))
         let answers = try await run(acquires(1), on: database)
-        #expect(answers.dropFirst().allSatisfy { $0 == ["granted", "8000000000000001"] })
+        #expect(Array(answers.dropFirst()) == Array(repeating: ["granted", "8000000000000001"], count: 7))
         #expect(answers[0][0] == "queued" && (5_000...250_000).contains(Int(answers[0][2]) ?? 0))
         try await guarded.run("COMMIT")
     }

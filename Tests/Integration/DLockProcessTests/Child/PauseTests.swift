@@ -14,7 +14,10 @@ import Testing
         let run = "\(CommandLineTool.path) run --store \(tool.store) name -- sh -c '\(command)'"
         // The shell has a process group of its own, which is not orphaned, as the jobs of a CI runner have.
         let result = try await runProgram(["sh", "-c", "\(run); echo after"]) { _ in
-            guard let pid = try? await scratch.awaitNumber("command") else { return }
+            guard let pid = try? await scratch.awaitNumber("command") else {
+                Issue.record("the command has not started")
+                return
+            }
             for _ in 0..<3 {
                 sendSignal(SIGSTOP, to: pid)
                 _ = await eventually { processState(pid) == "T" }

@@ -55,8 +55,11 @@ import Testing
     /// Runs the next command under the lock, which must see none of these processes alive.
     private func expectEndedForNextHolder(_ workers: [Int32]) async throws {
         let list = workers.map(String.init).joined(separator: ",")
-        let next = try await tool.run("run", "--quiet", "name", "--", "ps", "-o", "stat=,args=", "-p", list)
-        #expect(next.output.split(separator: "\n").allSatisfy { $0.hasPrefix("Z") }, "\(next.output)")
+        let next = try await tool.run("run", "--quiet", "name", "--", "ps", "-o", "stat,args", "-p", list)
+        let lines = next.output.split(separator: "\n")
+        // `ps` fails if it finds no process, so only its heading shows that it has run.
+        #expect(lines.first?.hasPrefix("STAT") == true, "\(next.errors)")
+        #expect(lines.dropFirst().allSatisfy { $0.hasPrefix("Z") }, "\(next.output)")
     }
 
     /// Expects that the detached processes still live, and kills them to clean up.
@@ -144,6 +147,7 @@ import Testing
             #expect(await eventually { scratch.contains("mark-\(round)") })
             holder.signal(signal)
             let next = try await tool.run("run", "--quiet", "name", "--", "ps", "-A", "-o", "stat=,pid=,args=")
+            #expect(next.exitCode == 0, "round \(round): \(next.errors)")
             let left = next.output.split(separator: "\n").filter { $0.contains(mark) && !$0.hasPrefix("Z") }
             // The first dlock may still be running, since it releases the lock before it exits.
             #expect(left.allSatisfy { $0.contains(CommandLineTool.path) }, "round \(round): \(left)")

@@ -50,6 +50,7 @@ import Testing
                 let renewals = await scene.stores[0].renew(
                     requests.map { RenewalRequest(claim: $0.claim, ttl: $0.ttl) }
                 )
+                #expect(renewals.count == requests.count)
                 #expect(renewals.allSatisfy { if case .confirmed = $0 { true } else { false } }, "\(renewals)")
                 // Only the very first renewal has mixed hash slots.
                 #expect(proxy.commands.count { Set($0.scriptKeys?.map(HashSlot.of) ?? []).count > 1 } == 1)

@@ -49,13 +49,16 @@ import Testing
         let dump = try JSONDecoder().decode(Dump.self, from: Data(DLock._dumpHelp().utf8))
         let shown = try #require(dump.command.subcommands?.first { $0.commandName == command }?.arguments)
         var withOtherHelp: Set<String> = []
+        var comparedCount = 0
         for option in RunOption.ofRun {
             guard let argument = shown.first(where: { $0.spellings.contains(option.name) }) else { continue }
             let spellings = [option.name] + option.letters.map { String($0) }
             #expect(argument.spellings == Set(spellings))
             #expect(argument.value == option.value, "--\(option.name)")
             if argument.help != option.help { withOtherHelp.insert(option.name) }
+            comparedCount += 1
         }
+        #expect(comparedCount > 0)
         #expect(withOtherHelp == ownHelp)
     }
 }

@@ -239,6 +239,8 @@ struct ServeSessionTests {
         rates.delayedReplies = 100
         scene.store.injectAtRandom(rates, seed: seed)
         var open: [(id: Int64, name: String)] = []
+        var heldCount = 0
+        var overdueCount = 0
         let ids: Range<Int64> = 0..<40
         for id in ids {
             let kind = try #require(kinds.randomElement(using: &random))
@@ -258,10 +260,12 @@ struct ServeSessionTests {
             await scene.clock.advance(by: .milliseconds(Int.random(in: 0...800, using: &random)))
             for (id, name) in open where scene.isWithinDeadline(id) {
                 #expect(try await scene.holders(of: name).map(\.token).contains(scene.grant(of: id)?.tokens.first))
+                heldCount += 1
             }
             // Each hold has its timer: a deadline that has passed is followed by `lost`.
             for (id, _) in open where scene.deadline(of: id).map({ $0.seconds + 0.01 < scene.ownerTime }) == true {
                 #expect(scene.story(of: id).count > 1)
+                overdueCount += 1
             }
         }
         async let closed: Void = scene.session.close()
@@ -269,6 +273,8 @@ struct ServeSessionTests {
         await closed
         try scene.expectOneEnd(ofEach: ids)
         #expect(ids.contains { scene.grant(of: $0) != nil })
+        #expect(heldCount > 0)
+        #expect(overdueCount > 0)
         #expect(scene.session.turns.isEmpty)
         for kind in kinds { #expect(try await scene.holders(of: kind.name).isEmpty) }
     }

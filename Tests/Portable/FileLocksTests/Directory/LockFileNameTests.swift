@@ -60,6 +60,7 @@ import Testing
         let name = String(repeating: "a", count: length % 3) + String(repeating: "Ä", count: length)
         let prefix = try encode(name).prefix { $0 != "~" }
         let escapes = prefix.split(separator: "%", omittingEmptySubsequences: false).dropFirst()
+        #expect(!escapes.isEmpty)
         #expect(escapes.allSatisfy { $0.count == 2 })
     }
 
