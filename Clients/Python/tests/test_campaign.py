@@ -287,6 +287,8 @@ class StopTests(LocksTest):
                 self.locks.close()
             self.assertFalse(term.wait_lost())
             break
+        else:
+            self.fail("The campaign had no term.")
 
     def test_a_stop_in_a_signal_handler_just_before_the_sleep_is_not_missed(self):
         self.stop_ticks()
@@ -297,18 +299,23 @@ class StopTests(LocksTest):
             campaign.stop()
             return prepare_sleep(*arguments)
 
+        losses = []
         for term in campaign:
             with mock.patch.object(_Line, "prepare_sleep", stop_and_prepare):
-                self.assertFalse(term.wait_lost())
+                losses.append(term.wait_lost())
+        self.assertEqual(losses, [False])
 
     @in_loop
     async def test_a_stop_does_not_cancel_a_block(self):
         campaign = self.locks.lead("a")
+        finished_blocks = 0
         async for term in campaign:
             async with term:
                 campaign.stop()
                 await asyncio.sleep(0.01)
                 term.check()
+                finished_blocks += 1
+        self.assertEqual(finished_blocks, 1)
 
     def test_a_signal_handler_wakes_an_idle_event_loop(self):
         """The loop has no timer, and a folder needs no renewal. So only the handler can wake it."""

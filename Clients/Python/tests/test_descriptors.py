@@ -87,11 +87,11 @@ class DescriptorTests(LocksTest):
             if fork_from_c() == 0:
                 checks = take_over_all(sockets())
                 locks.acquire("a").release()
-                print(all(check() for check in checks), flush=True)
+                print(len(checks) >= 2, all(check() for check in checks), flush=True)
                 os._exit(0)
             os.wait()
         """)
-        self.assertEqual(words, ["True"])
+        self.assertEqual(words, ["True", "True"])
 
     def test_no_thread_of_a_uwsgi_master_wants_the_gil_between_its_calls(self):
         """A fork hangs if another thread waited for the GIL at that moment. Only an async block keeps the monitor running."""
@@ -160,9 +160,9 @@ class DescriptorTests(LocksTest):
             checks = take_over_all(fds)
             print(waiter.result(), outcome(lease.release), outcome(rival.release))
             wait_for_monitors()
-            print(all(check() for check in checks))
+            print(len(checks) >= 2, all(check() for check in checks))
         """)
-        self.assertEqual(words, ["dlock", "dlock_ended", "ok", "True"])
+        self.assertEqual(words, ["dlock", "dlock_ended", "ok", "True", "True"])
 
     def test_the_finalizer_of_an_event_loop_leaves_a_reused_fd_alone(self):
         words = self.run_program("""

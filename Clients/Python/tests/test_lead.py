@@ -64,6 +64,8 @@ class LeadTests(LocksTest):
                 if number == 1:
                     break
                 simulate_loss(self.locks, "a")
+            else:
+                self.fail("No term has followed the loss.")
         self.assertEqual(self.locks._child._connection.requests, {})
         self.assert_becomes_free("a")
 
@@ -116,13 +118,16 @@ class LeadTests(LocksTest):
     def test_a_stopped_leader_keeps_its_lock_until_its_body_has_ended(self):
         self.stop_ticks()
         campaign = self.locks.lead("a")
+        term_count = 0
         for term in campaign:
+            term_count += 1
             waiter = self.threads.submit(term.wait_lost)
             wait_until(lambda term=term: term._request.observers)
             campaign.stop()
             self.assertFalse(waiter.result())
             term.check()
             self.assert_held("a")
+        self.assertEqual(term_count, 1)
         self.rival.try_acquire("a").release()
 
     def test_a_signal_handler_can_stop_at_any_step(self):
@@ -162,6 +167,8 @@ class AsyncLeadTests(LocksTest):
         async for _term in self.locks.lead("a"):
             self.assert_held("a")
             break
+        else:
+            self.fail("The campaign had no term.")
         self.assert_becomes_free("a")
 
     @in_loop
@@ -174,6 +181,8 @@ class AsyncLeadTests(LocksTest):
                     break
                 is_first_term = False
                 simulate_loss(self.locks, "a")
+            else:
+                self.fail("No term has followed the loss.")
         self.assertEqual(len(caught), 1)
         self.assertEqual(self.locks._child._connection.requests, {})
         self.assert_becomes_free("a")
