@@ -17,7 +17,14 @@ import Testing
         return files.filter { file in prefixes.contains { file.hasPrefix($0) } }.sorted()
     }
 
-    @Test(arguments: try ClientHostTests.testFiles(), [TestedStore.folder, .redis])
+    /// Each file runs on a folder. The clients know no store, so one host of each language is enough for Redis.
+    static func cases() throws -> [(String, TestedStore)] {
+        let files = try testFiles()
+        let filesOnRedis = sized(["test_deno.py", "test_gunicorn.py"], soak: files)
+        return files.map { ($0, .folder) } + filesOnRedis.map { ($0, .redis) }
+    }
+
+    @Test(arguments: try ClientHostTests.cases())
     func `The clients lock inside real hosts`(_ file: String, _ store: TestedStore) async throws {
         try await run(file, on: store)
     }

@@ -10,7 +10,8 @@ import Testing
 
     private static let longPeriod = Duration.seconds(1_000 * 86_400)
 
-    @Test(arguments: TestedStore.allCases)
+    /// The clients know no store, and the other two servers are slow to restart.
+    @Test(arguments: sized([TestedStore.folder, .redis, .postgres], soak: TestedStore.allCases))
     func `Through a restart and kills, no period runs twice, and no two lead`(_ store: TestedStore) async throws {
         guard store != .folder else { return try await store.withURL { try await play(at: $0) {} } }
         try await store.withServer(ServerNeeds(isOwn: true, isDirect: true)) { server in

@@ -16,7 +16,7 @@ import Testing
         }
     }
 
-    @Test(arguments: TestedStore.allCases)
+    @Test(arguments: TestedStore.representative)
     func `Readers share a name, and a writer waits for the last one`(_ store: TestedStore) async throws {
         try await withServe(store) { serve, scene in
             let first = try await serve.hold(["table"], ["shared": true])
@@ -58,7 +58,7 @@ import Testing
         }
     }
 
-    @Test(arguments: TestedStore.allCases)
+    @Test(arguments: TestedStore.representative)
     func `The third request for two permits waits`(_ store: TestedStore) async throws {
         try await withServe(store) { serve, scene in
             let first = try await serve.hold(["api"], ["permits": 2])
@@ -97,7 +97,7 @@ import Testing
         }
     }
 
-    @Test(arguments: TestedStore.allCases)
+    @Test(arguments: TestedStore.representative)
     func `A pool gives each request its own resources`(_ store: TestedStore) async throws {
         try await withServe(store) { serve, scene in
             let resources = ["a", "b", "c"]
@@ -159,7 +159,7 @@ import Testing
         }
     }
 
-    @Test(arguments: TestedStore.allCases)
+    @Test(arguments: TestedStore.representative)
     func `hold-at-most frees the lock of an owner that hangs`(_ store: TestedStore) async throws {
         try await withServe(store) { serve, scene in
             var id = 0

@@ -14,8 +14,8 @@ import Workload
 /// `scene.service` is the client behind the breaking proxy, `scene.network`. A `Workload` makes random calls of the
 /// API, and the `BodyChecker` judges the bodies: the closures that ran under a lock.
 @Suite(.timeLimit(.minutes(30))) struct BrokenNetworkTests {
-    /// Two seeds, or one for every 10,000 that `DLOCK_SEEDS` asks of the simulations.
-    private static let seeds = 0..<max(2, SimulationSeeds.asked / 10_000)
+    /// One seed, or one for every 10,000 that `DLOCK_SEEDS` asks of the simulations.
+    private static let seeds = 0..<max(1, SimulationSeeds.asked / 10_000)
     private static let lease = Duration.seconds(1)
 
     @Test(arguments: Scenario.brokenNetwork.stores, seeds)

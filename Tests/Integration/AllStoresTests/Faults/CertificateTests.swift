@@ -24,7 +24,15 @@ import Testing
         }
     }
 
-    @Test(arguments: Scenario.certificates.stores, CertificateCase.all)
+    /// All drivers share the code that checks a certificate. ZooKeeper and Kubernetes are slow to start, so they get
+    /// only the case with the most attempts, unless this is a soak.
+    private static let cases = Scenario.certificates.stores.flatMap { store in
+        let isSlow = store == .zookeeper || store == .kubernetes
+        let usual = isSlow ? Array(CertificateCase.all.prefix(1)) : CertificateCase.all
+        return sized(usual, soak: CertificateCase.all).map { (store, $0) }
+    }
+
+    @Test(arguments: cases)
     func `A certificate has to be for the server's name, valid, and issued by the authority`(
         _ store: TestedStore,
         _ certificate: CertificateCase

@@ -8,7 +8,7 @@ import Testing
 /// Checks `dlock run --once-each PERIOD --zone ZONE`, which runs a job once in each calendar hour, day, week or month.
 /// A period must begin at its local time in the zone. The slot in a job's status is the start of its period, in UTC.
 @Suite(.timeLimit(.minutes(10))) struct CalendarTests {
-    @Test(arguments: TestedStore.allCases)
+    @Test(arguments: TestedStore.representative)
     func `A month begins in its zone, and a day of UTC has the run of --once-per 1d`(_ store: TestedStore) async throws
     {
         try await store.with { tool in

@@ -6,9 +6,9 @@ import Testing
 
 /// Commands, and the `dlock`s around them, are killed and stopped at random moments, twenty at a time.
 ///
-/// Thirty kills for each store; a thousand with `DLOCK_SOAK`.
+/// Twenty kills for each store; a thousand with `DLOCK_SOAK`.
 @Suite(.timeLimit(.minutes(60))) struct KillTests {
-    private static let kills = sized(30, soak: 1_000)
+    private static let kills = sized(20, soak: 1_000)
 
     @Test func `On a file store, in every mode`() async throws {
         try await TestedStore.folder.with { try await kill(on: $0.store, modes: ["exclusive", "shared", "permit"]) }

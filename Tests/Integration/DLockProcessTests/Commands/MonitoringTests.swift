@@ -8,7 +8,7 @@ import Testing
 /// `status --held-here` is a silent probe that exits with 0 only if a holder runs on this machine. An unreachable store
 /// must give exit code 69 and no output, so that it is not mistaken for a free lock.
 @Suite(.timeLimit(.minutes(10))) struct MonitoringTests {
-    @Test(arguments: TestedStore.allCases)
+    @Test(arguments: TestedStore.representative)
     func `Metrics show holders, waiters, idle names and jobs, and pass promtool`(_ store: TestedStore) async throws {
         try await store.with { tool in
             #expect(try await tool.run("run", "--once-each", "month", "job", "-c", "exit 3").exitCode == 3)

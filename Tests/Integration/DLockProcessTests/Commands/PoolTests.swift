@@ -109,7 +109,7 @@ import Testing
     }
 
     /// A holder with `--yield-signal` gets that signal when a waiter needs its resource. The other two must go on.
-    @Test(arguments: TestedStore.allCases)
+    @Test(arguments: TestedStore.representative)
     func `One waiter makes one holder yield`(_ store: TestedStore) async throws {
         try await store.with { tool in
             let script = "trap exit USR1; echo up; while :; do sleep 0.2; done"

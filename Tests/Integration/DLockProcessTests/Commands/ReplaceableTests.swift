@@ -35,7 +35,7 @@ import Testing
         }
     }
 
-    @Test(arguments: TestedStore.allCases)
+    @Test(arguments: TestedStore.representative)
     func `A higher number replaces a run, also from behind a waiter without one`(_ store: TestedStore) async throws {
         try await store.with { tool in
             let current = try start(tool, "echo up; read line", "--sequence=412")

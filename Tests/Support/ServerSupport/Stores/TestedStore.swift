@@ -5,6 +5,8 @@ enum TestedStore: String, CaseIterable, Sendable {
     case folder, redis, zookeeper, postgres, kubernetes
 
     static let servers = allCases.filter { $0.serverType != nil }
+    /// For a feature that only uses what the conformance suite checks on each store. A soak has all stores.
+    static let representative = sized([folder, redis], soak: allCases)
     /// Those whose leases outlive a process, and whose holders learn of waiters.
     static let withDetachedLeases = [redis, postgres, kubernetes]
 
