@@ -24,10 +24,11 @@
 
 enum { PATH = 128, BUFFER = 1 << 16, IN_FLIGHT = 1 << 12, MAX_HOSTS = 16 };
 enum { CREATE = 1, DELETE = 2, GET_DATA = 4, GET_CHILDREN = 8, SYNC = 9, CREATE2 = 15, CLOSE = -11 };  // operations
-enum { EVENT = -1, PERSISTENT = 0, EPHEMERAL_SEQUENTIAL = 3 };
+enum { EVENT = -1, PERSISTENT = 0, EPHEMERAL_SEQUENTIAL = 3, NO_NODE = -101 };
 
 struct session {
     int socket, xid, events;
+    int tolerated;           // an error that the caller handles, or 0
     size_t out, in, parsed;  // bytes in the buffers, and how many of those read have been looked at
     uint8_t sending[BUFFER], received[BUFFER];
 };
@@ -119,11 +120,17 @@ static const uint8_t *next_frame(struct session *session) {
     return start + 4;
 }
 
+static void fail_with_code(int error) {
+    char text[32];
+    snprintf(text, sizeof text, "the error %d", error);
+    fail("reply", text);
+}
+
 // The next reply that has been read as a whole, if there is one. Events are counted.
 static int next_reply(struct session *session, struct reply *reply) {
     for (const uint8_t *frame; (frame = next_frame(session)) != NULL;) {
         *reply = (struct reply){get_int(frame), get_int(frame + 12), frame + 16};
-        if (reply->error != 0) fail("reply", "an error");
+        if (reply->error != 0 && reply->error != session->tolerated) fail_with_code(reply->error);
         if (reply->xid != EVENT) return 1;
         session->events++;
     }
@@ -295,9 +302,26 @@ static void ask_to_watch(struct slot *side) {
     side->state = ASKING;
 }
 
+// Brings the session's server up to date with the leader.
+static void synchronize(struct session *session) {
+    finish_frame(session, begin_request(session, SYNC, "/"));
+    await_reply(session);
+}
+
+// In an ensemble, this side's server may not yet have the node that the side before it has made on another server.
+static void confirm_watch(struct slot *side) {
+    side->session->tolerated = NO_NODE;
+    int error = await_reply(side->session).error;
+    side->session->tolerated = 0;
+    if (error == 0) return;
+    synchronize(side->session);
+    request_read(side->session, GET_DATA, before(side)->node, 1);
+    await_reply(side->session);
+}
+
 static void await_watch(struct slot *side) {
     ask_to_watch(side);
-    if (side->state == ASKING) await_reply(side->session);
+    if (side->state == ASKING) confirm_watch(side);
     side->state = WATCHING;
 }
 
@@ -333,8 +357,7 @@ static void run_handovers(void) {
         slots[i].session = new_session();
         snprintf(slots[i].folder, sizeof slots[i].folder, "/wire-%d", (int)getpid());
         if (i == 0) create_folder(&slots[i]);
-        finish_frame(slots[i].session, begin_request(slots[i].session, SYNC, "/"));
-        await_reply(slots[i].session);
+        synchronize(slots[i].session);
         request_node(&slots[i]);
         keep_name(&slots[i], await_reply(slots[i].session));
         if (i == 0) continue;
