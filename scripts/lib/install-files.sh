@@ -4,6 +4,7 @@
 # DLOCK is the program, PREFIX is /usr for packages of a distribution and /usr/local for other ways to install. Each
 # NOTICE is a file that is appended to the copyright.
 set -euo pipefail
+source "$(dirname "$0")/help.sh"
 binary=$(realpath "$1") root=$(realpath -m "$2") prefix=$3
 notices=()
 for notice in "${@:4}"; do notices+=("$(realpath "$notice")"); done

@@ -3,6 +3,7 @@
 #
 # All other files come from fresh packages of this distribution, so that no local certificate gets into the image.
 set -euo pipefail
+source "$(dirname "$0")/help.sh"
 tarball=$(realpath "$1") version=$2 archive=$(realpath -m "$3")
 cd "$(dirname "$0")/../.."
 source scripts/lib/requirements.sh

@@ -3,6 +3,7 @@
 #
 # The client finds it by its name. COPYRIGHT has the notices of the libraries in dlock.
 set -euo pipefail
+source "$(dirname "$0")/help.sh"
 binary=$(realpath "$1") copyright=$(realpath "$2") output=$(realpath "$3")
 cd "$(dirname "$0")/../.."
 version=$(node --print 'require("./Clients/JavaScript/package.json").version')

@@ -3,6 +3,7 @@
 #
 # The tarball also has a CommonJS entry, for Jest and Node 18. esbuild generates it from the modules.
 set -euo pipefail
+source "$(dirname "$0")/help.sh"
 output=$(realpath "$1")
 cd "$(dirname "$0")/../.."
 source scripts/lib/requirements.sh

@@ -3,6 +3,7 @@
 #
 # INPUTS is dlock-relink.tar of `scripts/build-release --static`. It has all files that the linker read, and its arguments.
 set -euo pipefail
+source "$(dirname "$0")/help.sh"
 inputs=$(realpath "$1") copyright=$(realpath "$2") archive=$(realpath -m "$3")
 cd "$(dirname "$0")/../.."
 umask 022

@@ -4,6 +4,7 @@
 # COPYRIGHT has the notices of the libraries in dlock. TAG is the wheel's platform; by default, the oldest manylinux that fits.
 # A musllinux TAG is for the static dlock.
 set -euo pipefail
+source "$(dirname "$0")/help.sh"
 binary=$(realpath "$1") copyright=$(realpath "$2") output=$(realpath "$3") tag=${4:-}
 cd "$(dirname "$0")/../.."
 source scripts/lib/requirements.sh

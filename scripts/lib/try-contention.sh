@@ -3,12 +3,9 @@
 #
 # For CI on macOS, where the integration tests do not run. It needs only Bash 3.2 and the basic utilities.
 set -euo pipefail
+source "$(dirname "$0")/help.sh"
+source "$(dirname "$0")/expect.sh"
 dlock=${1:?usage: try-contention.sh DLOCK}
-
-fail() {
-    echo "try-contention.sh: $1" >&2
-    exit 1
-}
 
 folder=$(mktemp -d)
 trap 'rm -rf "$folder"' EXIT

@@ -1,9 +1,11 @@
 #!/usr/bin/env bash
 # Unpacks an image of dlock, and runs it as its user: try-image.sh ARCHIVE. Needs root.
 set -euo pipefail
+source "$(dirname "$0")/help.sh"
 archive=$(realpath "$1")
 cd "$(dirname "$0")/../.."
 source scripts/lib/requirements.sh
+source scripts/lib/expect.sh
 for program in umoci redis-server openssl python3; do require_command $program $program >&2; done
 
 work=$(mktemp -d) server=''
@@ -20,14 +22,9 @@ process = json.load(open("bundle/config.json"))["process"]
 print(process["user"]["uid"], *process["env"], *process["args"])')
 read -r -a entry <<<"$line"
 
-# expect OUTPUT ARGUMENT...
-expect() {
-    local output
-    output=$(unshare --mount --pid --fork --root "$root" --mount-proc --setuid "$user" --setgid "$user" \
-        /bin/env -i "${entry[@]}" "${@:2}" 2>&1) || true
-    [[ $output == *"$1"* ]] && return
-    echo "scripts/lib/try-image.sh: dlock ${*:2} does not print \"$1\", but: $output" >&2
-    exit 1
+# in_image ARGUMENT...: runs the image's entry point as its user.
+in_image() {
+    unshare --mount --pid --fork --root "$root" --mount-proc --setuid "$user" --setgid "$user" /bin/env -i "${entry[@]}" "$@"
 }
 
 openssl req -x509 -newkey rsa:2048 -noenc -subj /CN=test -addext subjectAltName=IP:127.0.0.1 -keyout key -out cert 2>/dev/null
@@ -37,13 +34,13 @@ redis-server --bind 127.0.0.1 --port 0 --tls-port "$port" --tls-cert-file cert -
 server=$!
 
 job=(run --store "rediss://127.0.0.1:$port" --once-each month --zone Europe/Berlin report -- id)
-expect 'uid=65532(dlock)' run hello -c id
-expect 'certificate' "${job[@]}"
+expect 0 'uid=65532(dlock)' in_image run hello -c id
+expect 77 'certificate' in_image "${job[@]}"
 # The image's own bundle is what dlock trusts.
 cat cert >>"$root/etc/ssl/certs/ca-certificates.crt"
-expect 'uid=65532(dlock)' "${job[@]}"
-expect 'has already run' "${job[@]}"
+expect 0 'uid=65532(dlock)' in_image "${job[@]}"
+expect 0 'has already run' in_image "${job[@]}"
 # Kubernetes can run the image as any user.
 user=4242
-expect DLOCK_HELD_STORE=file:///tmp/dlock-4242 run hello -- env
+expect 0 DLOCK_HELD_STORE=file:///tmp/dlock-4242 in_image run hello -- env
 echo "the image locks over TLS, knows time zones, and does not run as root"

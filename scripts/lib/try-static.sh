@@ -3,6 +3,7 @@
 #
 # FOLDER is the output of scripts/package. Needs root and apt. The checks are in try_static.py.
 set -euo pipefail
+source "$(dirname "$0")/help.sh"
 packages=$(realpath "${1:?usage: try-static.sh FOLDER}")
 cd "$(dirname "$0")/../.."
 checkout=$PWD
