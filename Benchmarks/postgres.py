@@ -2,7 +2,7 @@
 """Measures the PostgreSQL store beside a row lock and advisory locks, and prints Markdown tables.
 
     postgres.py DLOCK SECONDS ROUNDS    the comparison
-    postgres.py DLOCK                   a million cycles, and what they leave in the tables
+    postgres.py DLOCK CYCLES            so many cycles, and what they leave in the tables
 
 The server is the system's, with its default settings: commits are durable.
 """
@@ -98,13 +98,13 @@ def compare(dlock: str, url: str, seconds: float, rounds: int) -> None:
         print(f"| {title} | {own:,.0f} | {peer:,.0f} | {statistics.median(a / b for a, b in measured):.2f} |")
 
 
-def endure(dlock: str, url: str) -> None:
+def endure(dlock: str, url: str, total: int) -> None:
     print("| cycles | tables and indexes, MB | rows in `names` | cycle, µs | of the row lock's |\n|---|---|---|---|---|")
     sizes = """SELECT sum(pg_total_relation_size(oid)) / 1e6, (SELECT count(*) FROM dlock.names)
                  FROM pg_class WHERE relnamespace = 'dlock'::regnamespace AND relkind = 'r'"""
     cycles = 0.0
     with psycopg.connect(url, autocommit=True) as database:
-        for goal in range(0, 1_000_001, 200_000):
+        for goal in (total * fifths // 5 for fifths in range(6)):
             while cycles < goal:
                 cycles += sum(ours(dlock, url, scenario, 64, 3)["operations"] for scenario in ("parallel", "fresh"))
             cycle, peer = ours(dlock, url, "cycle", 1, 2)["p50_us"], row_lock(url, 1, 2)
@@ -115,10 +115,10 @@ def endure(dlock: str, url: str) -> None:
 def main() -> None:
     with ExitStack() as stack:
         url = postgres.start(stack)
-        if len(sys.argv) > 2:
+        if len(sys.argv) > 3:
             compare(sys.argv[1], url, float(sys.argv[2]), int(sys.argv[3]))
         else:
-            endure(sys.argv[1], url)
+            endure(sys.argv[1], url, int(sys.argv[2]))
 
 
 if __name__ == "__main__":

@@ -1,10 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Runs the tests in parts, two of them side by side and the simulations beside them, and prints their times.
+"""Runs the tests in parts, three of them side by side and the simulations beside them, and prints their times.
 
-    parts.py BUNDLE LOGS [--quick | --part NAME ...]
+    parts.py BUNDLE LOGS [--quick | --part NAME ...] [--share K/N]
+    parts.py --list
 
 BUNDLE is the program with all tests, LOGS a folder for what each part writes. Exits with 1 if a test fails, or if one is
-skipped while CI is set in the environment.
+skipped while CI is set in the environment. DLOCK_SKIP_PARTS names parts that have already run.
 """
 
 import argparse
@@ -26,7 +27,7 @@ class Part:
     """Tests that run in a process of their own: tests of the command fork, and a fork would keep the files of other tests open."""
 
     name: str
-    folders: tuple[str, ...]
+    folders: tuple[str, ...] = ()
     """Below Tests. A folder inside one of these may have a part of its own."""
     width: int = 3
     """How many tests run at a time. More of those that compute would only make each other wait."""
@@ -38,6 +39,8 @@ class Part:
     """Whether it runs as under `swift test`: on one thread, as a manual clock needs it (Tests/Support/COneThread)."""
     repeats: bool = False
     """Whether its tests also run in another part."""
+    command: tuple[str, ...] = ()
+    """For tests that are not written in Swift, in place of folders. `{programs}` is the folder of the built programs."""
 
 
 def integration(*folders: str) -> tuple[str, ...]:
@@ -50,7 +53,7 @@ CONCURRENT = tuple(
     f"Portable/{folder}" for folder in ("DistributedLocksTests/Examples", "FileLocksTests", "LockStoresTests", "NetworkSupportTests")
 )
 IN_NO_PART = ("Support", *integration("AllStoresTests/Soak", "RedisServerTests/Soak"))
-"""The one test of the first is for `swift test`; scripts/versions, scripts/chaos and `scripts/test --soak` run the others."""
+"""The one test of the first is for `swift test`; scripts/versions, scripts/chaos and scripts/soak run the others."""
 
 IS_SOAK = "DLOCK_SOAK" in os.environ
 SILENCE_LIMIT = 86_400 if IS_SOAK else 900
@@ -63,21 +66,23 @@ RUNNING: set[str] = set()
 PARTS = [
     Part("zookeeper-simulation", integration("SimulationTests/ZooKeeper"), only_computes=True),
     Part("simulation", integration("SimulationTests"), only_computes=True),
-    Part("faults", integration("AllStoresTests/Faults"), width=6),
+    Part("model", command=("scripts/model",), only_computes=True),
     Part("command", integration("DLockProcessTests")),
-    Part("lock-kinds", integration("AllStoresTests/LockKinds"), width=2),
-    Part("distance", integration("AllStoresTests/Distance"), width=3),
-    Part("zookeeper-ensembles", integration("ZooKeeperServerTests/Ensemble"), width=4),
-    Part("zookeeper", integration("ZooKeeperServerTests"), width=5),
+    Part("faults", integration("AllStoresTests/Faults"), width=6),
     Part("redis", integration("RedisServerTests"), width=4),
-    Part("redis-topologies", integration("RedisServerTests/Topologies"), width=5),
-    Part("portable", ("Portable",), is_quick=True, has_one_thread=True),
-    Part("postgres", integration("PostgresServerTests"), width=4),
-    Part("kubernetes", integration("KubernetesServerTests"), width=1),
-    Part("chaos", integration("AllStoresTests/Chaos"), width=1),
     Part("clients", integration("AllStoresTests/Clients"), width=6),
-    Part("zookeeper-load", integration("ZooKeeperServerTests/Load"), width=2),
+    Part("zookeeper", integration("ZooKeeperServerTests"), width=5),
+    Part("portable", ("Portable",), is_quick=True, has_one_thread=True),
+    Part("chaos", integration("AllStoresTests/Chaos"), width=1),
     Part("conformance", integration("AllStoresTests"), width=6, is_quick=True),
+    Part("kubernetes", integration("KubernetesServerTests"), width=1),
+    Part("zookeeper-ensembles", integration("ZooKeeperServerTests/Ensemble"), width=4),
+    Part("redis-topologies", integration("RedisServerTests/Topologies"), width=5),
+    Part("lock-kinds", integration("AllStoresTests/LockKinds"), width=2),
+    Part("postgres", integration("PostgresServerTests"), width=4),
+    Part("zookeeper-load", integration("ZooKeeperServerTests/Load"), width=2),
+    Part("distance", integration("AllStoresTests/Distance"), width=3),
+    Part("examples", command=(".venv-examples/bin/python", "-B", "scripts/lib/examples.py", "{programs}")),
     Part("zookeeper-fake", integration("ZooKeeperServerTests/FakeServer")),
     Part("redis-fake", integration("RedisServerTests/FakeServer")),
     Part("certificates", integration("AllStoresTests/Certificates")),
@@ -85,6 +90,7 @@ PARTS = [
     Part("harness", integration("AllStoresTests/Harness"), is_quick=True),
     Part("all-threads", CONCURRENT, is_quick=True, repeats=True),
     Part("threaded-schedules", ("Portable/DistributedLocksTestingTests/Schedules",), repeats=True),
+    Part("reaper", command=(sys.executable, "-B", "scripts/lib/reaper_test.py")),
 ]
 # A target that has no part above gets one of its own.
 PARTS += [
@@ -109,7 +115,7 @@ class Outcome:
     def counts(self) -> tuple[int, int]:
         """How many tests ran, and how many of these failed; a process that did not end as it should counts as a failed test."""
         text = self.text()
-        total = re.findall(r"Test run with (\d+) tests?", text)
+        total = re.findall(r"(?:Test run with|^Ran) (\d+) tests?", text, re.MULTILINE)
         failed = len(set(re.findall(r"^✘ Test (?!run with)(.+?) (?:with \d+ test cases )?failed after", text, re.MULTILINE)))
         return int(total[-1]) if total else 0, max(failed, int(self.exit_code != 0))
 
@@ -122,7 +128,7 @@ class Outcome:
     def failures(self) -> str:
         """What the log says of each failure. If the process did not get to its end: its last words, and its open tests."""
         lines = self.text().splitlines()
-        signs = re.compile(r"recorded an issue|^error:|Fatal error|: FAILED, see")
+        signs = re.compile(r"recorded an issue|^error:|Fatal error|: FAILED, see|^(FAIL|FAILED|ERROR): ")
         shown = sorted({n for i, line in enumerate(lines) if signs.search(line) for n in range(i, min(i + 7, len(lines)))})
         report = [lines[n][:1000] for n in shown[:200]]
         ended = "\n".join(line for line in lines if line[:1] in "✔✘➜")
@@ -187,7 +193,10 @@ def run(part: Part, bundle: str, logs: pathlib.Path) -> Outcome:
     # A shell lets what it runs in the background ignore signals, and tests of signals would inherit that.
     command += ["env", "--default-signal", "--unset=SWIFT_DETERMINISTIC_HASHING"]
     command += ["nice"] if part.only_computes else []
-    command += [bundle, "--testing-library", "swift-testing", *selection(part)]
+    if part.command:
+        command += [word.format(programs=pathlib.Path(bundle).parent) for word in part.command]
+    else:
+        command += [bundle, "--testing-library", "swift-testing", *selection(part)]
     environment = {"SWT_EXPERIMENTAL_MAXIMUM_PARALLELIZATION_WIDTH": str(part.width), "NO_COLOR": "1"}
     if part.has_one_thread:
         environment["DLOCK_ONE_THREAD"] = "1"
@@ -228,23 +237,44 @@ def wait_for(runs: list[concurrent.futures.Future[Outcome]], start: float) -> No
             print(f"testing {minutes(time.monotonic() - start):>6}  {done} of {len(runs)} parts are done; running: {names}", flush=True)
 
 
+def share(text: str) -> slice:
+    """Reads K/N as every Nth part, from the Kth."""
+    number, count = map(int, text.split("/"))
+    if not 1 <= number <= count:
+        raise ValueError(text)
+    return slice(number - 1, None, count)
+
+
+def chosen_parts(options: argparse.Namespace) -> list[Part]:
+    if options.part:
+        parts = [part for part in PARTS if part.name in options.part]
+    else:
+        skipped = os.environ.get("DLOCK_SKIP_PARTS", "").split()
+        parts = [part for part in PARTS if part.name not in skipped and (part.is_quick or not options.quick)]
+    shared: list[Part] = parts[options.share]
+    if not shared:
+        sys.exit("scripts/test: these options select no part")
+    return shared
+
+
 def main() -> int:
-    arguments = argparse.ArgumentParser()
+    if sys.argv[1:] == ["--list"]:
+        print("\n".join(part.name for part in PARTS))
+        return 0
+    arguments = argparse.ArgumentParser(prog="scripts/test")
     arguments.add_argument("bundle")
     arguments.add_argument("logs", type=pathlib.Path)
     arguments.add_argument("--quick", action="store_true")
     arguments.add_argument("--part", action="append", choices=[part.name for part in PARTS])
+    arguments.add_argument("--share", type=share, default=slice(None))
     options = arguments.parse_args()
     options.logs.mkdir(parents=True, exist_ok=True)
     check_targets(options.bundle)
 
-    parts = [part for part in PARTS if part.is_quick or not options.quick]
-    if options.part:
-        parts = [part for part in PARTS if part.name in options.part]
-    elif os.environ.get("DLOCK_SKIP_PORTABLE"):
-        parts = [part for part in parts if part.name != "portable"]
+    parts = chosen_parts(options)
+    # A part uses about half a core on average.
     # The largest loads of the soak need a core: 2,000 clients in one process cannot keep up their heartbeats with less.
-    lanes = 1 if IS_SOAK else 2
+    lanes = 1 if IS_SOAK else 3
     print(f"Running the tests in {len(parts)} parts; their output is in {options.logs}.", flush=True)
     start = time.monotonic()
     with concurrent.futures.ThreadPoolExecutor(max_workers=lanes) as pool, concurrent.futures.ThreadPoolExecutor(max_workers=2) as idle:

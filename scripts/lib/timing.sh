@@ -1,10 +1,10 @@
 # shellcheck shell=bash
 # Sourced by the scripts that report what their steps cost. Needs Linux.
 
-# print_time NAME: the elapsed time and the CPU seconds of this shell, with all children that it has waited for.
-# For an EXIT trap: it also reports a failure.
+# print_time NAME [STATUS]: the elapsed time and the CPU seconds of this shell, with all children that it has waited for.
+# For an EXIT trap: it also reports a failure, by default that of the last command.
 print_time() {
-    local status=$? stat fields verdict=''
+    local status=${2:-$?} stat fields verdict=''
     [ "$status" = 0 ] || verdict='   FAILED'
     read -r stat <"/proc/$BASHPID/stat"
     read -ra fields <<<"${stat##*) }"
