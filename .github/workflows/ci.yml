@@ -49,20 +49,69 @@ jobs:
       - run: swift build
       - run: swift test ${{ matrix.runner == 'macos-15' && '--no-parallel' || '' }}
 
-  # The whole check. It needs namespaces, mounts and an init that reaps orphans.
-  check:
+  # The stages of .ci/run. They need namespaces, mounts and an init that reaps orphans.
+  sources:
     runs-on: ubuntu-24.04
     container:
       image: swift:6.3-noble
       options: --privileged --init
-    timeout-minutes: 90
+    timeout-minutes: 30
     steps:
-      - run: apt-get update -qq && apt-get install -y -qq --no-install-recommends bzip2 curl
       - uses: actions/checkout@v6
         with:
           persist-credentials: false
-      - uses: mamba-org/setup-micromamba@v3
+      - uses: ./.github/actions/prepare
+      - run: .ci/run sources
+
+  build:
+    runs-on: ubuntu-24.04
+    container:
+      image: swift:6.3-noble
+      options: --privileged --init
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v6
         with:
-          init-shell: none
-      - run: git config --global --add safe.directory "$PWD"
-      - run: .ci/run
+          persist-credentials: false
+      - uses: ./.github/actions/prepare
+      # The cache has the dependencies and their objects. It is made anew each week, to get their new versions.
+      - id: cache
+        run: echo "key=build-$(date +%G-%V)-$(swift --version 2>&1 | cksum | cut -d ' ' -f 1)" >>"$GITHUB_OUTPUT"
+      - uses: actions/cache@v5
+        with:
+          key: ${{ steps.cache.outputs.key }}-${{ hashFiles('Package.swift') }}
+          path: |
+            .build
+            Package.resolved
+      - run: .ci/run build
+      - run: .ci/run interfaces
+      # An artifact would not keep the permissions. Some tests read the dependencies' notices, and their own corpora.
+      - run: tar -czf tests.tar.gz .build/test-programs .build/checkouts .build/*/debug/*.resources Package.resolved
+      - uses: actions/upload-artifact@v6
+        with:
+          name: tests
+          path: tests.tar.gz
+          compression-level: 0
+          retention-days: 1
+
+  tests:
+    needs: build
+    strategy:
+      fail-fast: false
+      matrix:
+        share: [1/4, 2/4, 3/4, 4/4]
+    runs-on: ubuntu-24.04
+    container:
+      image: swift:6.3-noble
+      options: --privileged --init
+    timeout-minutes: 45
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      - uses: ./.github/actions/prepare
+      - uses: actions/download-artifact@v7
+        with:
+          name: tests
+      - run: tar -xzf tests.tar.gz
+      - run: .ci/run tests --share ${{ matrix.share }}
