@@ -17,10 +17,11 @@ import Testing
         return files.filter { file in prefixes.contains { file.hasPrefix($0) } }.sorted()
     }
 
-    /// Each file runs on a folder. The clients know no store, so one host of each language is enough for Redis.
+    /// Each file runs on a folder. Only a server has leases that expire, so each kind of runtime also runs on Redis.
     static func cases() throws -> [(String, TestedStore)] {
         let files = try testFiles()
-        let filesOnRedis = sized(["test_deno.py", "test_gunicorn.py"], soak: files)
+        let runtimes = ["test_deno.py", "test_green_threads.py", "test_gunicorn.py", "test_uwsgi.py"]
+        let filesOnRedis = sized(runtimes, soak: files)
         return files.map { ($0, .folder) } + filesOnRedis.map { ($0, .redis) }
     }
 
