@@ -42,6 +42,8 @@ jobs:
           fetch-depth: 0
       - uses: ./.github/actions/prepare
       - run: scripts/soak "$STEP"
+        # Below the job's limit, so that the logs of a hang are uploaded.
+        timeout-minutes: 340
         env:
           STEP: ${{ matrix.step }}
       - if: failure()
@@ -55,4 +57,5 @@ jobs:
             .build-fuzz/failures
             .build-seeds/logs
             .build-thread-sanitizer/reports
+            .build-thread-sanitizer/test-logs
           retention-days: 14

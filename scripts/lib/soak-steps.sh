@@ -15,10 +15,12 @@ list_steps() {
 
 # run_step NAME
 run_step() {
-    # A skipped test then fails.
+    # A part of scripts/test then fails if it skips a test.
     export CI=1
+    unset DLOCK_IS_BUILT
     case "$1" in
-        sanitizers | thread-sanitizer | chaos | fuzz | optimized) "scripts/$1" ;;
+        sanitizers) DLOCK_SOAK=1 scripts/sanitizers ;;
+        thread-sanitizer | chaos | fuzz | optimized) "scripts/$1" ;;
         minimum-versions | current-linux | oldest-swift | emulated-arm) "scripts/$1" ;;
         core) scripts/test --soak --core ;;
         order-server) try_order_server ;;
@@ -57,7 +59,7 @@ test_static_dlock() {
     DLOCK_TEST_STATIC=$(scripts/build-release --static)
     export DLOCK_TEST_STATIC
     # The tests that preload a library cannot run on it, and are skipped.
-    CI='' scripts/test --part command
+    CI='' scripts/test --soak --part command
 }
 
 # Runs each benchmark for a moment. The figures mean nothing.
