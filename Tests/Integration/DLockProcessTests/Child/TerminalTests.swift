@@ -94,10 +94,10 @@ import Testing
 
     @Test func `A script and the child in it both get Ctrl-C`() async throws {
         let shown = try await shell([
-            .type("(S sh -c 'echo re\"\"ady; exec sleep 900'; echo aft\"\"er)\n"),
+            .type("(S sh -c 'echo re\"\"ady; exec sleep 900'; echo went-$((6 * 7)))\n"),
             .expect("ready"), .type(Self.controlC), .expect("P> "),
         ])
-        #expect(!shown.contains("after"))
+        #expect(!shown.contains("went-42"))
     }
 
     @Test func `A change of the size of the terminal reaches the child`() async throws {
