@@ -49,23 +49,12 @@ import Testing
             let variables = ["DLOCK=\(CommandLineTool.path)", "DLOCK_TEST_STORE=\(url)"]
             let unittest = ["python3", "-B", "-m", "unittest", "discover", "-v", "-s", Self.folder, "-p", file]
             let process = try PeerProcess(["env", "--default-signal"] + variables + unittest)
-            try await waitForSummary(of: process)
+            try await process.waitForUnittestSummary()
             try await process.finished()
             #expect(!process.errors.contains("Ran 0 tests"))
 
             let skipped = process.errors.split(separator: "\n").first { $0.contains(" ... skipped ") }
             if let skipped { try skipTest(String(skipped)) }
-        }
-    }
-
-    /// Waits for unittest's last line, "Ran N tests". The timeout restarts with all new output, so that it limits each
-    /// test and not the whole file.
-    private func waitForSummary(of process: PeerProcess) async throws {
-        var report = ""
-        while !report.contains("\nRan ") {
-            let previous = report
-            try await waitUntil("the end of a host test", details: { previous }) { process.errors != previous }
-            report = process.errors
         }
     }
 }

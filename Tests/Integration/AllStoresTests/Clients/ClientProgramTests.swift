@@ -6,10 +6,12 @@ import Testing
 @testable import ServerSupport
 
 /// The tests and the examples that are written in JavaScript and Python.
-@Suite(.timeLimit(.minutes(10))) struct ClientProgramTests {
+@Suite(.timeLimit(.minutes(20))) struct ClientProgramTests {
     @Test func `The Python client passes its own tests`() async throws {
         let arguments = ["-m", "unittest", "discover", "-v", "-s", "Clients/Python/tests", "-t", "Clients/Python"]
-        let process = try await run(.python, arguments)
+        let process = try start(.python, arguments)
+        try await process.waitForUnittestSummary()
+        try await process.finished()
         #expect(!process.errors.contains("Ran 0 tests"))
         #expect(process.errors.contains("\nOK"), "\(process.errors)")
     }

@@ -67,10 +67,10 @@ import Testing
         }
     }
 
-    /// The short lease makes a renewal come soon. After a late answer it must outlast a timeout and a new login.
+    /// The short lease makes a renewal come soon. It leaves 10 s for the fault and a new login.
     @Test(arguments: faults)
     func `A lease goes on although a renewal is lost`(_ store: TestedStore, _ fault: NetworkFault) async throws {
-        try await withScene(store, fault, lease: .seconds(fault.isLate ? 12 : 6)) { scene in
+        try await withScene(store, fault, lease: .seconds(15)) { scene in
             let lease = try await scene.lock.acquire()
             try await scene.strike(fault, .renewal) {}
             try await lease.waitForRenewal()

@@ -16,10 +16,10 @@ import Testing
     private static let grace = Duration.seconds(4)
     private static let mark = "{dlock-restart}:dlock:note"
 
-    private func client(_ url: String, grace: String = "4s") throws -> LockService {
+    private func client(_ url: String, grace: String = "4s", ttl: Duration = Self.grace) throws -> LockService {
         var configuration = LockConfiguration()
         configuration.logger = .quiet
-        configuration.ttl = Self.grace
+        configuration.ttl = ttl
         let store = try RedisStore(url + TestRedisServer.longTimeouts + "&restart-grace=\(grace)", logger: .quiet)
         return LockService(store, configuration: configuration)
     }
@@ -77,7 +77,7 @@ import Testing
         try await TestRedisServer.withClients(1, freeing: []) { server, unguarded in
             let writer = try await unguarded[0].lock("job").acquire().detach(ttl: .seconds(600))
             let reader = try await unguarded[0].readWriteLock("table").read.acquire().detach(ttl: .seconds(600))
-            try await closing(try client(server.url, grace: "1h")) { client in
+            try await closing(try client(server.url, grace: "1h", ttl: longLease)) { client in
                 // Unlike the public call, this does not wait for the grace.
                 let attached = try await client.attach(reader, isBorrowed: false)
                 #expect(try await !attached.tryUpgrade())
