@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Runs the tests in parts, three of them side by side and the simulations beside them, and prints their times.
+"""Runs the tests in parts, two side by side, with the simulations and the light parts beside them, and prints their times.
 
     parts.py BUNDLE LOGS [--quick | --part NAME ...] [--share K/N]
     parts.py --list
@@ -10,7 +10,6 @@ skipped while CI is set in the environment. DLOCK_SKIP_PARTS names parts that ha
 
 import argparse
 import collections
-import concurrent.futures
 import dataclasses
 import os
 import pathlib
@@ -18,6 +17,7 @@ import re
 import subprocess
 import sys
 import time
+from concurrent.futures import FIRST_COMPLETED, Future, ThreadPoolExecutor, wait
 
 TESTS = pathlib.Path(__file__).resolve().parents[2] / "Tests"
 
@@ -35,6 +35,8 @@ class Part:
     """Whether it is among those of `--quick`."""
     only_computes: bool = False
     """Whether no real time counts in it. It then runs beside the other parts, at a lower priority."""
+    is_light: bool = False
+    """Whether it mostly waits, and uses at most a third of a core. One of these runs beside the other parts."""
     has_one_thread: bool = False
     """Whether it runs as under `swift test`: on one thread, as a manual clock needs it (Tests/Support/COneThread)."""
     repeats: bool = False
@@ -75,16 +77,16 @@ PARTS = [
     Part("portable", ("Portable",), is_quick=True, has_one_thread=True),
     Part("chaos", integration("AllStoresTests/Chaos"), width=1),
     Part("conformance", integration("AllStoresTests"), width=6, is_quick=True),
-    Part("kubernetes", integration("KubernetesServerTests"), width=1),
+    Part("kubernetes", integration("KubernetesServerTests"), width=1, is_light=True),
     Part("zookeeper-ensembles", integration("ZooKeeperServerTests/Ensemble"), width=4),
     Part("redis-topologies", integration("RedisServerTests/Topologies"), width=5),
-    Part("lock-kinds", integration("AllStoresTests/LockKinds"), width=2),
+    Part("lock-kinds", integration("AllStoresTests/LockKinds"), width=2, is_light=True),
     Part("postgres", integration("PostgresServerTests"), width=4),
     Part("zookeeper-load", integration("ZooKeeperServerTests/Load"), width=2),
-    Part("distance", integration("AllStoresTests/Distance"), width=3),
+    Part("distance", integration("AllStoresTests/Distance"), width=3, is_light=True),
     Part("examples", command=(".venv-examples/bin/python", "-B", "scripts/lib/examples.py", "{programs}")),
     Part("zookeeper-fake", integration("ZooKeeperServerTests/FakeServer")),
-    Part("redis-fake", integration("RedisServerTests/FakeServer")),
+    Part("redis-fake", integration("RedisServerTests/FakeServer"), is_light=True),
     Part("certificates", integration("AllStoresTests/Certificates")),
     Part("files", integration("FileProcessTests")),
     Part("harness", integration("AllStoresTests/Harness"), is_quick=True),
@@ -226,11 +228,11 @@ def run(part: Part, bundle: str, logs: pathlib.Path) -> Outcome:
     return outcome
 
 
-def wait_for(runs: list[concurrent.futures.Future[Outcome]], start: float) -> None:
+def wait_for(runs: list[Future[Outcome]], start: float) -> None:
     """Waits for the runs. Says how far they are, whenever none has ended for a minute."""
     pending = set(runs)
     while pending:
-        ended, pending = concurrent.futures.wait(pending, timeout=60, return_when=concurrent.futures.FIRST_COMPLETED)
+        ended, pending = wait(pending, timeout=60, return_when=FIRST_COMPLETED)
         if not ended:
             done = sum(one.done() for one in runs)
             names = ", ".join(sorted(RUNNING.copy()))
@@ -272,13 +274,15 @@ def main() -> int:
     check_targets(options.bundle)
 
     parts = chosen_parts(options)
-    # A part uses about half a core on average.
     # The largest loads of the soak need a core: 2,000 clients in one process cannot keep up their heartbeats with less.
-    lanes = 1 if IS_SOAK else 3
+    lanes = 1 if IS_SOAK else 2
     print(f"Running the tests in {len(parts)} parts; their output is in {options.logs}.", flush=True)
     start = time.monotonic()
-    with concurrent.futures.ThreadPoolExecutor(max_workers=lanes) as pool, concurrent.futures.ThreadPoolExecutor(max_workers=2) as idle:
-        runs = [(idle if part.only_computes else pool).submit(run, part, options.bundle, options.logs) for part in parts]
+    with ThreadPoolExecutor(lanes) as usual, ThreadPoolExecutor(2) as computing, ThreadPoolExecutor(1) as light:
+        runs = []
+        for part in parts:
+            pool = computing if part.only_computes else light if part.is_light and not IS_SOAK else usual
+            runs.append(pool.submit(run, part, options.bundle, options.logs))
         try:
             wait_for(runs, start)
             outcomes = [one.result() for one in runs]
