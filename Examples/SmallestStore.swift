@@ -3,7 +3,7 @@ import Synchronization
 
 /// The smallest store: exclusive locks in the memory of one process, in no order. It passes the conformance suite.
 ///
-/// It shows what every store has to do; docs/guides/writing-a-store.md has what else a store can do.
+/// It shows what every store has to do; docs/internals/writing-a-store.md has what else a store can do.
 public final class SmallestStore: LockStore {
     private struct State {
         var holders: [LockName: LockStatus.Participant] = [:]

@@ -18,7 +18,7 @@ struct ServeCommand: AsyncParsableCommand {
               dlock serve --label worker.py
 
             The clients for JavaScript and Python start this command. It reads requests from standard input and writes \
-            events to standard output, one JSON object a line. It opens no port. docs/reference/serve.md has the protocol.
+            events to standard output, one JSON object a line. It opens no port. docs/internals/serve.md has the protocol.
 
             It releases its locks and exits when its input closes (Ctrl-D) or its owner dies. It ignores INT, TERM, HUP, \
             QUIT and TSTP.

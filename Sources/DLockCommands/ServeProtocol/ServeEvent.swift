@@ -2,7 +2,7 @@ import DistributedLocks
 
 /// One line of JSON from `dlock serve` to its "owner", the process for which it holds locks. An `id` is that of the
 /// owner's request. The events of one request come in the order of the cases below, and `ended` comes exactly once.
-/// docs/reference/serve.md has the protocol.
+/// docs/internals/serve.md has the protocol.
 enum ServeEvent: Equatable, Sendable {
     struct Grant: Equatable, Sendable {
         let tokens: [FencingToken]

@@ -1,7 +1,7 @@
 import DistributedLocks
 
 /// An error as `dlock serve` reports it to a client in another language. `kind` and `reason` are fixed words of the
-/// protocol (docs/reference/serve.md), and several of the library's cases share one. `message` is for people.
+/// protocol (docs/internals/serve.md), and several of the library's cases share one. `message` is for people.
 struct ServeFailure: Equatable, Sendable {
     let kind: String
     /// Refines `kind`, for example with the cause of a lost lock.

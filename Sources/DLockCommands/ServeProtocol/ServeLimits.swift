@@ -1,5 +1,5 @@
 /// The limits of the protocol in which a client sends lock requests to `dlock serve`, one JSON object a line. They
-/// bound the memory that a client can use up. docs/reference/serve.md states them.
+/// bound the memory that a client can use up. docs/internals/serve.md states them.
 enum ServeLimits {
     /// The length of one request.
     static let lineBytes = 1 << 20
