@@ -6,7 +6,8 @@ import Synchronization
 /// Keeps one connection to a server, and sends requests on it.
 ///
 /// It connects when it is first needed, and from then on again and again until it is closed: with full jitter between
-/// the rounds, to all addresses, until one of them is a server that can be written to.
+/// the rounds, to all addresses, until one of them is a server that can be written to. An address that leads to a
+/// replica is retried, since it may be a load balancer that picks the primary next time.
 final class RedisClient: Sendable {
     /// The functions that a client calls, on the event loop and so in the order of events.
     struct Handlers: Sendable {

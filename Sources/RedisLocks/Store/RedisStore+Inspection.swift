@@ -5,6 +5,9 @@ import Synchronization
 
 extension RedisStore {
     /// The holders and waiters of `name`, also if the holder is another program; see `LockStore.status`.
+    ///
+    /// If another program keeps a sorted set under the name, the lock cannot be acquired, but its status shows no
+    /// holder: several holders are a sorted set too. A key prefix avoids this.
     public func status(of name: LockName) async throws -> LockStatus {
         try await translatingErrors(in: slot(of: name)) { try await status(of: name, keys(of: name)) }
     }
@@ -43,6 +46,9 @@ extension RedisStore {
 
     /// The names that are held or waited for by clients of this library, and with a key prefix all others below it too.
     /// Scans the whole key space of each primary in small steps (SCAN).
+    ///
+    /// It logs and omits unreadable names, and those of a half-moved slot. In a cluster it fails if a primary does not
+    /// answer. Only listing is limited to these names: a status and a forced release work on any name.
     public func list() async throws -> [LockStatus] {
         try await translatingErrors(in: nil) {
             var found: [LockStatus] = []
@@ -58,6 +64,8 @@ extension RedisStore {
 
     private static let primariesAtATime = 8
     /// Holders are ordered by expiry, so a renewal between two requests can hide one. Every pool fits into one.
+    /// With more holders of one name, a status can omit or repeat some, and `dlock check` can report a detached lease
+    /// as ended although it is held. Exclusion and renewals are not affected.
     private static let holdersPerRequest = 5_000
     private static let waitersPerRequest = 500
     private static let maximumParticipants = 10_000

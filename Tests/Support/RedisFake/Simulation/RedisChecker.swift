@@ -138,7 +138,7 @@ final class RedisChecker: SimulationChecker {
         }
     }
 
-    /// The limit that docs/stores/redis-topologies.md states: a connection that its client has left delivers a request
+    /// The limit that docs/internals/redis-protocol.md states: a connection that its client has left delivers a request
     /// after the slot has come back to its node. The client had no reason to connect there again, and so has not ended
     /// that connection.
     private func noteLateRequest(_ words: [[UInt8]], _ connection: FakeConnection) {
