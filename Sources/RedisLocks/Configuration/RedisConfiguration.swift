@@ -41,7 +41,7 @@ public struct RedisConfiguration: Hashable, Sendable {
     /// grants them at once.
     ///
     /// It is also the longest lease. All clients of these locks need the same value. The first use waits this long,
-    /// too.
+    /// too. The Redis user needs `+info`.
     public var restartGrace: Duration?
     /// The memory limits.
     public var limits = RedisLimits()
