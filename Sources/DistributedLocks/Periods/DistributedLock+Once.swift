@@ -16,6 +16,10 @@ extension DistributedLock {
     /// released in every case. The lock is never re-entrant here: a task that holds it already gets
     /// ``OnceResult/busy(_:)``. The body can neither release nor downgrade it, since the run is recorded under it.
     ///
+    /// If the store is unreachable after the body, the write of its end is retried while the lease lasts. At-most-once
+    /// work that has ended under a valid lease then returns its result, with a warning, and other clients see its run
+    /// as interrupted. A store that says that the lock is gone still causes a loss.
+    ///
     /// - Parameters:
     ///   - period: How long each period is, from a millisecond to five years. It may be changed: a new period had its
     ///     run if the last run lies in it and the store still remembers that run, which it does for two periods and at

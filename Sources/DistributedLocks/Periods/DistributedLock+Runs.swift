@@ -7,6 +7,9 @@ extension DistributedLock {
     /// The last run of work that runs once in a slot, in whatever state; see
     /// ``once(per:from:guarantee:timeout:_:)-5kf6a``.
     ///
+    /// Of at-least-once work, only successful runs are recorded. A run was interrupted if it is not under way and has
+    /// no end.
+    ///
     /// - Returns: The run; `nil` if the store remembers none.
     /// - Throws: The errors of the store; ``LockError/storeFailed(store:reason:)`` if a newer version of this package
     ///   has recorded the run, and ``LockError/unsupported(store:feature:)`` for a store without

@@ -86,6 +86,7 @@ package struct OnceMarker: Sendable {
                 let run = run.settled(isUnderWay: isUnderWay)
                 if guarantee == .atMostOnce || run.hasSucceeded { return .done(run) }
             case .unclear(let doubt) where guarantee == .atMostOnce:
+                // At-least-once work runs instead, for example despite a mark more than a day in the future.
                 throw LockError.storeFailed(store: store.label, reason: doubt.reason(lock.name, now: note.storeTime))
             case .unclear, .due: break
             }
@@ -129,6 +130,7 @@ package struct OnceMarker: Sendable {
     }
 
     /// Undoes ``begin(_:_:)`` because the work has not begun: writes the former note again, also in a cancelled task.
+    /// So a command that cannot be executed does not use up its slot.
     ///
     /// - Throws: The errors of the store. The slot may stay marked.
     package func takeBack(_ due: DueRun, _ lease: Lease) async throws {

@@ -1,6 +1,15 @@
 // Decides from the mark, the stored record of a job's last run, whether a slot still needs a run.
 //
-// The mark may come from another schedule, since a deployment can change a job's zone, start or length.
+// The mark may come from another schedule, since a deployment can change a job's zone, start or length. The present
+// period needs no run if the last run's period began no earlier than it. Otherwise, if the two periods are about
+// equally long (within an eighth, as months are), the rule depends on who asks. The last run counts:
+//
+// - For a `PeriodicJobService`, if it began less than half a period before the due time. It must also have begun in the
+//   present period, or the two periods must overlap by more than half.
+// - For an at-least-once `once` or `dlock run`, if it began in the present period.
+// - For an at-most-once one, also if it began less than half a period ago, or if the periods overlap by more than half.
+//
+// docs/guides/jobs.md states which changes can skip or add a run.
 
 extension OnceSchedule {
     /// The state of a slot, as a note shows it.
