@@ -32,8 +32,8 @@ public struct Election: Sendable {
     /// to a second.
     ///
     /// Graceful shutdown (swift-service-lifecycle) ends a campaign with `CancellationError`. It does not cancel a
-    /// leader's body, which sees `Task.isShuttingDownGracefully`, and can finish its work. For a service group
-    /// there is ``LeaderService``.
+    /// leader's body, which sees `Task.isShuttingDownGracefully`, and can finish its work. The next candidate
+    /// leads when the body returns. For a service group there is ``LeaderService``.
     ///
     /// - Parameter body: Runs while this process leads, more than once if the leadership is lost.
     /// - Returns: The result of a body that has ended while this process was leading; the next candidate leads then.
@@ -58,6 +58,9 @@ public struct Election: Sendable {
 
     /// Campaigns until this process leads. Once the store has accepted the ``LockService``, denials are retried for
     /// five minutes. `onRetry` gets each error that is retried.
+    ///
+    /// ``LeaderService`` and the `lead` of Python and JavaScript campaign this way. ``lead(_:)`` and `once` throw a
+    /// denial at once.
     package func campaignThroughDenials(onRetry: (LockError) -> Void = { _ in }) async throws -> Lease {
         try await campaign(denials: DenialGrace(lock.service), onRetry: onRetry)
     }

@@ -1,6 +1,6 @@
 /// The leadership of this process; see ``Election/lead(_:)``.
 public struct Leadership: Sendable {
-    /// The lease of the election's lock, for its deadline and its changes.
+    /// The lease of the election's lock, for its deadline and its changes, and for a store that guards writes with it.
     public let lease: Lease
     let bodyTask: BodyTask
 
@@ -18,7 +18,10 @@ public struct Leadership: Sendable {
     ///
     /// In the body's own task, it releases the lock at once; the body must not act as the leader afterwards. From any
     /// other task, also one that the body has started, it cancels the body and returns at once. The next candidate
-    /// leads when the body has returned.
+    /// leads when the body has returned. Until then, the body's requests for the same name throw
+    /// ``LockError/released(_:)``. The body of a nested `withLock` counts as another task.
+    ///
+    /// After any resignation, the lease's state is `released`. So a later loss is not reported.
     public func resign() async {
         if bodyTask.isCurrent {
             await lease.release()
