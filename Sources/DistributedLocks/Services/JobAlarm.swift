@@ -1,7 +1,8 @@
 /// When a job has to ask the store again: once a time has passed on either clock of this machine.
 ///
 /// The monotonic clock can stand still while a virtual machine is paused, and the wall clock can be set back. An early
-/// alarm is harmless, since the store's clock decides.
+/// alarm is harmless, since the store's clock decides. If only the store's clock steps forward, no alarm notices: the
+/// run is late by that step, and at most by a period.
 struct JobAlarm {
     /// No timer reports a step of the wall clock, so it is read this often.
     private static let longestSleep = Duration.seconds(60)

@@ -20,10 +20,14 @@ public import ServiceLifecycle
 ///
 /// Compute dates from the body's ``JobPeriod``, since a late run can begin after its period has ended. If this machine's
 /// clock is up to 30 s behind the store's, the service also waits until it has reached the due time, but for at most
-/// half of the time that the run has left.
+/// half of the time that the run has left. With a larger lag the job runs at once, and only its period has the right
+/// date. Unlike `once`, the service has no margin before a period: a daily job that it starts on Monday at 23:59:50 is
+/// Monday's run.
 ///
 /// Errors of the body are logged. With ``OnceGuarantee/atLeastOnce`` the body is then retried, and the other processes
-/// wait for the lock during a run, to take over if it fails. Outages of the store are retried with either guarantee.
+/// wait for the lock during a run, to take over if it fails or its process dies. Outages of the store are retried with
+/// either guarantee. The pauses between attempts grow from a second to at most a minute. If the store refuses the mark
+/// of finished work, that is logged, and this process does not repeat the work.
 ///
 /// Graceful shutdown ends a wait, and lets a running body finish. A body that stops early has to throw, since a return
 /// counts as success.
@@ -146,6 +150,7 @@ public struct PeriodicJobService: Service {
     /// ```
     ///
     /// So a deployment in the middle of the month sends no invoices. Choose a limit that outlasts a restart or an outage.
+    /// A skipped run is logged as a warning, or as information if the job has never run.
     ///
     /// With ``OnceGuarantee/atLeastOnce``, a process that has seen the run due within the limit retries it beyond the
     /// limit. One that starts later does not, since a failed attempt leaves no mark.
@@ -164,7 +169,8 @@ public struct PeriodicJobService: Service {
     /// ``LockService`` is closed.
     ///
     /// - Throws: A ``LockError`` of the job's lock that waiting cannot solve: `denied`, `unsupported` or `invalid`. Once
-    ///   the store has accepted the ``LockService``, `denied` is first retried for five minutes.
+    ///   the store has accepted the ``LockService``, `denied` is first retried for five minutes. By default, an error
+    ///   stops the whole service group.
     public func run() async throws {
         try await ServiceLoop(lock: lock).run {
             try await JobLoop(lock, timetable, marker, body).run()

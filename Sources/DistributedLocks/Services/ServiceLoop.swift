@@ -2,6 +2,11 @@ import Logging
 import ServiceLifecycle
 
 /// How ``LeaderService`` and ``PeriodicJobService`` pause, report failures, and end.
+///
+/// Both end at the first denial, of a login or a permission, unless the store has accepted their ``LockService``: it
+/// has granted or refused a lock, reported a status or a finished period, queued a service, or answered a client's
+/// `connect`. From then on ``DenialGrace`` decides, so that a short rejection during a restart of the store stops no
+/// web server.
 struct ServiceLoop: Sendable {
     /// The pause after a failure doubles within these limits.
     static let pauses = Duration.seconds(1)...Duration.seconds(60)
