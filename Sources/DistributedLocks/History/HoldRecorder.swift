@@ -2,6 +2,10 @@ import Synchronization
 import SystemCLibrary
 
 /// Writes one piece of work into the histories of its locks. Errors are returned, since they must not fail the work.
+///
+/// Each lock of a group gets the record. A pool's record goes to the pool's history, and to that of each resource.
+/// Under a detached lease, each step is one record, without a sequence number. A step that has died counts as running
+/// until that lease ends, since only the lease can be checked.
 package final class HoldRecorder: Sendable {
     private typealias Entry = (name: LockName, record: HoldRecord)
 

@@ -7,7 +7,7 @@ extension LockService {
     /// most 5 s, also in a cancelled task; the start is then written beside the body. While a queue of other writers
     /// moves, the end waits for up to half of the remaining lease, and at most 2 minutes. Inside `withLock` that time
     /// is part of its body, so a loss then is still thrown. Work that keeps its lock while the service closes is
-    /// recorded with its own end.
+    /// recorded with its own end, although the call around it throws `lost`.
     ///
     /// - Parameters:
     ///   - lease: A lease of this service: of a lock, a leader, or a pool's resource.

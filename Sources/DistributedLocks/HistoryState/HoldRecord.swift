@@ -6,7 +6,8 @@ public struct HoldRecord: Hashable, Sendable {
     public enum Outcome: Hashable, Sendable {
         /// No end is recorded, and its lease is still held.
         case running
-        /// The exit code of a command; for a body, 0 if it has returned and 1 if it has thrown.
+        /// The exit code of a command, which is 128 + n after signal n; for a body, 0 if it has returned and 1 if it
+        /// has thrown.
         case ended(code: Int32)
         /// The lock was lost during the work.
         case lost

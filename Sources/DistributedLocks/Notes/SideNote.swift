@@ -2,6 +2,8 @@
 ///
 /// An update locks that name for a moment. The store checks the claim with the write, so an update is atomic, even if
 /// its client is paused or has lost `NAME`.
+///
+/// The longest suffix, `:dlock-history-N`, leaves 1,008 bytes for `NAME`.
 struct SideNote: Sendable {
     /// The lock of one update.
     private struct Hold {

@@ -1,7 +1,8 @@
 extension DistributedLock {
     /// Runs `body` while holding the lock, unless a higher number has started; see docs/guides/sequences.md.
     ///
-    /// The number is stored before the body starts, and stays if the body fails. The lock is never re-entrant here.
+    /// The number is stored before the body starts, and stays if the body fails or is cancelled. A waiter polls the
+    /// number, so one that is superseded can stay in the queue for up to 30 s. The lock is never re-entrant here.
     ///
     /// - Parameters:
     ///   - sequence: The number of the work, such as that of a pipeline.

@@ -2,7 +2,8 @@
 public enum SequencePolicy: Hashable, Sendable {
     /// Unless a higher number has started. An equal number runs again.
     case inOrder
-    /// Like ``inOrder``, but it also steps aside if a higher number waits when its turn comes.
+    /// Like ``inOrder``, but it also steps aside if a higher number waits when its turn comes. It then queues again,
+    /// and is skipped only when a higher number has started. So it still runs if that waiter dies, unless it times out.
     case newestOnly
     /// Always, for a deliberate rollback. The stored number is not lowered.
     case rerun
