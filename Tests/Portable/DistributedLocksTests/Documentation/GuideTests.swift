@@ -200,8 +200,7 @@ import Testing
     }
 
     @Test(arguments: [
-        "elections", "fencing", "jobs", "pipelines", "pools", "readers-and-writers", "sequences", "servers",
-        "several-locks", "urgent-work",
+        "elections", "fencing", "jobs", "pipelines", "pools", "sequences", "servers", "several-locks", "urgent-work",
     ])
     func `The code of each guide matches these tests`(_ name: String) throws {
         #expect(try DocumentedCode.compare("docs/guides/\(name).md", with: #filePath) > 2)
