@@ -4,6 +4,6 @@ public import DistributedLocks
 /// (`ssl.clientAuth`).
 public typealias ZooKeeperTLS = ServerTLS
 
-/// The user and password for ZooKeeper; see ``ZooKeeperAuthentication``. There is always a user, whose name has no
-/// colon, spaces or control characters.
+/// The user and password for ZooKeeper; see ``ZooKeeperAuthentication``. Give both or neither. The user's name has
+/// no colon, spaces or control characters.
 public typealias ZooKeeperCredentials = ServerCredentials

@@ -6,7 +6,7 @@ import Testing
 @testable import ZooKeeperFake
 @testable import ZooKeeperLocks
 
-/// The table of docs/stores/zookeeper-interop.md: which locks of other programs a holder of this library keeps out.
+/// The table of docs/stores/zookeeper.md: which locks of other programs a holder of this library keeps out.
 @Suite(.timeLimit(.minutes(10))) struct ForeignExclusionTests {
     /// A lock of another program: `x`, `s` and `w` as `kazoolock.py` has them, `p1` for the only permit of a semaphore.
     struct Foreign: Hashable, CustomStringConvertible {
