@@ -28,7 +28,22 @@ _USE_RUN = "run_async() needs an async function. Pass a plain one to run(), in a
 
 
 class Campaign:
-    """A campaign for the leadership. Each `run`, `run_async` and loop is a candidate, and releases its term when it ends."""
+    """A campaign for the leadership. Each `run`, `run_async` and loop is a candidate, and releases its term when it ends.
+
+    A campaign continues if the store is down, or dlock is killed. Another error, such as a wrong password, is raised.
+
+    If three terms in a row end within a quarter of a second, a warning is logged. The campaign then pauses between such
+    terms, for a time that doubles from a second to a minute. There is also a warning if the leader's work still runs 5 s
+    after a loss or a stop.
+
+    `for term in campaign` and `async for` run their body for each term, and `break` ends the campaign. They differ from
+    `run` in three ways:
+
+    * Any exception ends the campaign, also the LockLostError of `term.check()`.
+    * Nothing cancels the body. Inside `async with term:`, a loss does, but a stop does not.
+    * After a `break` or an exception, the release relies on CPython freeing the iterator. If you keep `iter(campaign)` in
+      a variable, or use another interpreter, call that iterator's `close()`.
+    """
 
     def __init__(self, client: Client, name: Name, options: LeadOptions) -> None:
         self._election = Election(client, name, options)
@@ -38,9 +53,13 @@ class Campaign:
         """Calls `function(term)` whenever this process becomes the leader, until `stop()`.
 
         Nothing can interrupt the function. It must watch `term.wait_lost()`, and then stop its work and return. The term
-        is released when it has ended, and the campaign goes on.
+        is released when it has ended, and the campaign goes on. So stay in the function while the work runs, and create
+        the work's resources inside it, since it can run again.
 
-        An exception ends the campaign, unless the term was lost. So `term.check()` is safe to call.
+        An exception releases the term, ends the campaign, and is raised. But if the term was lost, a warning is logged,
+        and the campaign goes on. So `term.check()` is safe to call.
+
+        After `stop()`, it returns when the function has ended. After `Locks.close()`, it raises LocksClosedError then.
         """
         check_leader(function)
         if inspect.iscoroutinefunction(function):
@@ -60,7 +79,10 @@ class Campaign:
         """Like `run`. A loss, `stop()` and `Locks.close()` cancel the function, so stop its work in a `finally`.
 
         If the function is in `term.wait_lost_async`, that returns, and the cancellation follows 3 s later. A cancellation
-        stops no other thread or task.
+        stops no other thread or task: those go on without the lock, even after an ordinary stop. So use a `TaskGroup` in
+        place of `gather`, and `run` in a thread in place of `asyncio.to_thread`.
+
+        Cancelling the task that awaits this releases the term, and ends the campaign.
 
         An error that ends the campaign is also logged, since its task is often not awaited before the shutdown.
         """
@@ -78,7 +100,7 @@ class Campaign:
         """Ends the campaign for good. Any thread or signal handler may call it; it does not wait.
 
         A standby leaves the queue. A leader's `wait_lost` returns, and `run_async` cancels its function. The process leads
-        until the function or the loop's body has ended.
+        until the function or the loop's body has ended, so `check()` still passes.
         """
         self._election.stop()
 

@@ -137,7 +137,7 @@ def _try_child(child: Child, request: Request) -> bool:
 
 
 def _start_failure(error: OSError | RuntimeError) -> DlockError:
-    if "interpreter shutdown" in str(error):
+    if "interpreter shutdown" in str(error):  # Python 3.12.1 starts no thread after its main thread has ended.
         return DlockError(
             "dlock cannot be started: this version of Python starts no thread once the main thread has ended. "
             "Make a first request before that."

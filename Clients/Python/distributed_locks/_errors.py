@@ -31,7 +31,15 @@ class LockTimeoutError(LockError):
 
 
 class LockLostError(LockError):
-    """The lock no longer protects the work. `reason` says why."""
+    """The lock no longer protects the work. `reason` says why.
+
+    * `expired`: No renewal was confirmed in time.
+    * `held_too_long`: `hold_at_most` is about to pass.
+    * `revoked`: The lock was released by force.
+    * `removed`, `session_ended`: The store no longer has the lock, or its session.
+    * `forked`: The lease belongs to the parent of this process.
+    * `dlock_ended`: The child process, or the way to it, is gone.
+    """
 
     kind = "lost"
 
@@ -47,7 +55,10 @@ class LockReleasedError(LockError):
 
 
 class RunNotRecordedError(LockError):
-    """At-least-once work has succeeded, but its slot may not be marked. So the work may be repeated."""
+    """At-least-once work has succeeded, but its slot may not be marked. So the work may be repeated.
+
+    That can also happen after a LockLostError.
+    """
 
     kind = "not_recorded"
 
@@ -65,13 +76,20 @@ class AccessDeniedError(LockError):
 
 
 class InvalidRequestError(LockError):
-    """The request or the URL is wrong (`invalid`), or the store cannot do it (`unsupported`)."""
+    """A name, an option or the URL is wrong (`invalid`), or the store or an older dlock cannot do it (`unsupported`)."""
 
     kind = "invalid"
 
 
 class DlockError(LockError):
-    """`dlock` is missing, is too old, has died during a wait, or does not answer."""
+    """`dlock` is missing, is too old, has died during a wait, or does not answer; or the client's thread has failed.
+
+    If dlock does not answer, a call fails:
+
+    * after 60 s, for the start of dlock, `try_acquire`, `status` and `connect`;
+    * 15 s after its timeout, for a wait that has one;
+    * after 15 s, for a release. The release of a job also gets the rest of its lease, to record the run.
+    """
 
     kind = "dlock"
 

@@ -61,6 +61,8 @@ def _original(module: str, name: str) -> Any:
 
 
 start_native_thread: Callable[[Callable[[], None], tuple[()]], int] = _original("_thread", "start_new_thread")
+# If eventlet patches after the first request, it logs that RLocks "were not greened". For these that is harmless: they
+# must stay native.
 native_mutex: Callable[[], Any] = _original("_thread", "RLock")
 native_sleep: Callable[[float], None] = _original("time", "sleep")
 native_waitpid: Callable[[int, int], tuple[int, int]] = _original("os", "waitpid")

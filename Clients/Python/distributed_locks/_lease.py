@@ -21,7 +21,15 @@ from ._warnings import enter_block
 
 
 class Lease:
-    """Locks that are held until `release()`, or the end of a `with` block. Dropping the object does not release them."""
+    """Locks that are held until `release()`, or the end of a `with` block. Dropping the object does not release them.
+
+    After a loss, leaving a block raises LockLostError, with the block's own exception as its `__context__`.
+    `KeyboardInterrupt`, `SystemExit` and a cancellation from elsewhere pass unchanged. Before Python 3.11, a cancellation
+    that coincides with a loss becomes LockLostError too.
+
+    In `async with`, a loss also cancels the task that has entered the block. That does not stop work in
+    `asyncio.to_thread`, or tasks that the block does not await.
+    """
 
     _leader_canceller: LeaderCanceller | None = None  # Only for a term of `run_async`.
 
@@ -47,7 +55,7 @@ class Lease:
 
     @property
     def resource(self) -> str | None:
-        """The first of `resources`."""
+        """The first of `resources`, or None."""
         return next(iter(self.resources), None)
 
     @property
@@ -56,7 +64,14 @@ class Lease:
         return tuple(self._request.grant.get("resources") or ())
 
     def check(self) -> None:
-        """Raises LockLostError or LockReleasedError unless the locks are held. It does not ask the store."""
+        """Raises LockLostError or LockReleasedError unless the locks are held. It does not ask the store.
+
+        If dlock is killed or stopped, it raises before another client can get the lock.
+
+        It usually returns at once, but can block for up to 1 s, also in an event loop. That happens if the program was
+        blocked past a lease's deadline, and many events from dlock are unread. It then waits to see whether a renewal is
+        among them.
+        """
         self._child.check(self._request)
 
     def wait_lost(self, timeout: Duration | None = None) -> bool:
@@ -192,7 +207,10 @@ class PeriodRun(Run):
 
     @property
     def period_start(self) -> datetime:
-        """The start of the period by the store's clock, with the offset of the job's zone."""
+        """The start of the period by the store's clock, with the offset of the job's zone.
+
+        Take the date from it, not from `datetime.now()`: its `date()` is the local date.
+        """
         return cast(datetime, super().period_start)
 
     @property

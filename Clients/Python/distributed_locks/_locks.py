@@ -31,7 +31,40 @@ class Locks(Client):
     """The locks of one store. Threads, event loops and forks can share one object.
 
     `url` is a store's URL or a folder; without it, dlock finds the store as for every command. `dlock` is the path of
-    the program, which starts at the first request.
+    the program, which starts at the first request as a child process. The default is the one in the wheel, or else the
+    one on PATH.
+
+    A relative folder starts at the working directory in which you create the `Locks`. Each new child reads
+    `DLOCK_STORE`, the option `dlock` and the files that a URL names again, so write absolute paths there.
+
+    **Requests.** Those for one name join its queue in the order of the calls, also after a cancellation. Requests for
+    several names or a pool are exempt. A job waits for the earlier releases of its name, but later requests can pass it.
+    At most 10,000 requests can wait or hold at once; the next raises InvalidRequestError. A lease that has reached its
+    `hold_at_most` does not count, even if you never release it.
+
+    **Threads and event loops.** Any of them can release a lease. Each child adds one native thread, which `threading`
+    does not list. If an event loop is closed, its pending tasks leave their queues, and lose the locks of their
+    `async with` blocks within a second. A lease that `acquire_async` has returned stays held.
+
+    **Signals.** At Ctrl-C or a cancellation, a waiter leaves the queue, and so does a greenlet that is killed or times
+    out. A block keeps its lock until its cleanup has ended. Signal handlers and finalizers may call `check()`,
+    `release()` and `close()`, but must not acquire.
+
+    **Processes.** After a `fork`, also from C, the new process starts its own child. There, `check()` of an inherited
+    lease raises, and its release does nothing. Python 3.12 and later warn of the client's thread if you fork after the
+    first request. A `Locks` can be pickled, with its URL; a lease cannot.
+
+    **Failures.** If the child is killed, the program closes the client's descriptors, or the client's thread fails, then
+    waits fail, `check()` raises, and the next request starts a new child. After closed descriptors the locks may be free
+    at once. After a failure of the thread they stay until their release.
+
+    **At exit.** A program need not call `close()`. Locks stay held while threads, `atexit` handlers and the finalizers
+    of modules run. Then the process waits up to 6 s for their release. With a live daemon thread, or after `os._exit`
+    or a kill, the locks are released when the process has ended.
+
+    **Logging.** Warnings go to the logger `distributed_locks`. Its handlers run in a thread or greenlet of their own, so
+    a slow one delays no lock. A record can therefore arrive just after the call that caused it. In a uWSGI master,
+    dlock's own warnings go to standard error.
     """
 
     def __init__(self, url: str | os.PathLike[str] | None = _OMITTED, *, dlock: str | os.PathLike[str] | None = None) -> None:
@@ -48,27 +81,43 @@ class Locks(Client):
     def lock(self, names: Names, **options: Unpack[Options]) -> LockScope:
         """Holds all of `names` for one `with` or `async with` block, or for each call of a decorated function.
 
-        Locks are not re-entrant. After a loss, leaving the block raises LockLostError. `async with` also cancels the
-        task; synchronous code must call `Lease.check()`. Each time is in seconds, or a `timedelta`.
+        `names` is a `str`, `bytes`, or a list of them: all are held, or none. Call `lock()` anew for each block.
+
+        Locks are not re-entrant: a nested request for the same name waits for itself. The first request that waits for
+        an enclosing block of its own task, thread or greenlet logs a warning.
+
+        After a loss, leaving the block raises LockLostError. `async with` also cancels the task; synchronous code must
+        call `Lease.check()`. Each time is in seconds, or a `timedelta`.
 
         Args:
-            timeout: Seconds to wait. The default is no limit.
-            ttl: Seconds of the lease, which dlock renews; 30 by default.
-            hold_at_most: Seconds after which the locks are released, even if this program hangs. The lease
-                counts as lost a third of that time earlier, but at most 5 s.
+            timeout: Seconds to wait. The default is no limit. Then it raises LockTimeoutError, or LockBusyError for 0.
+            ttl: Seconds of the lease, which dlock renews; 30 by default. Files have none, and ZooKeeper uses its session
+                timeout. On Redis, at most the URL's `restart-grace`.
+            hold_at_most: Seconds after which the locks are released, even if this program hangs. Without it, a program
+                that hangs keeps its locks. The lease counts as lost a third of that time earlier, but at most 5 s: with
+                3, the work has to end after 2 s.
             shared: Hold the names as a reader.
             permits: Hold one of this many permits.
-            one_of: Hold `count` of these resources, in the order that `pick` names.
+            one_of: The resources of the pool with this name.
+            count: How many resources of the pool; 1 by default.
+            pick: Which free resources of the pool: the "first" ones (the default), or "random" ones.
             label: What `dlock status` shows in place of the script's name.
         """
         return LockScope(self, Request(names, options))
 
     def acquire(self, names: Names, **options: Unpack[Options]) -> Lease:
-        """Waits for the locks, with the options of `lock`. The caller must release the lease."""
+        """Waits for the locks, with the options of `lock`. The caller must release the lease.
+
+        Prefer `lock`. A Ctrl-C just after `acquire` has returned can drop the lease before your `try` begins. That lock
+        stays held until the process ends.
+        """
         return self._send(Request(names, options), Lease)
 
     async def acquire_async(self, names: Names, **options: Unpack[Options]) -> Lease:
-        """Like `acquire`. A cancellation leaves the queue."""
+        """Like `acquire`. A cancellation leaves the queue. A loss cancels no task, unless it is in `async with lease`.
+
+        A cancelled `asyncio.wait_for` around this call can drop the lease, which then stays held. So prefer `lock`.
+        """
         return await self._send_async(Request(names, options), Lease)
 
     def try_acquire(self, names: Names, **options: Unpack[TryOptions]) -> Lease | None:
@@ -95,19 +144,28 @@ class Locks(Client):
         """Runs a job once in each period, among all processes. Pass one of `each`, `per` and `slot`.
 
         Use it as a decorator: a call then runs the function only if the job is due, and otherwise returns a `Skipped`.
-        A parameter named `run` gets the `Run`. An exception counts as a failed run.
+        A parameter named `run` gets the `Run`. It starts no timer: call the function from a scheduler, or in a loop.
+
+        The name alone identifies the job, so a second call with other arguments is skipped too. Swift, JavaScript and
+        `dlock run` share the job if they use its name and period.
+
+        An exception counts as a failed run, and so does `sys.exit(0)`. A return counts as a success, so raise if you
+        stop early.
 
         `with` and `async with` give a `Run`, or None for a skipped job. They have two traps: the block runs in both
         cases, so do the work under `if run:`; and they do not wait for the lock of a job that has crashed.
 
         Args:
-            each: A calendar period, in UTC or in `zone`. Weeks begin on Monday.
-            per: A period of this length, counted from 1970 or from `start`.
+            each: A calendar period: "hour", "day", "week" or "month". Weeks begin on Monday.
+            zone: The time zone of `each`, as a name or a `ZoneInfo`; UTC by default.
+            per: A period of this length, in seconds or as a `timedelta`.
+            start: An aware `datetime` at which one period of `per` begins; 1970 by default.
             slot: A name, such as a version. Only the last 13 are remembered, so it is no idempotency key.
-            guarantee: "at_most_once" (the default) marks the period before the job. "at_least_once" marks it after
-                a job without an exception, so the next call retries a failed run.
-            timeout: Seconds to wait for the lock, or `math.inf`. The default is 0, but an at-least-once decorator
-                waits for one lease and 5 s. A call up to 30 s before a period also waits for that period.
+            guarantee: "at_most_once" (the default) marks the period before the job, so a failed or interrupted run uses
+                it up. "at_least_once" marks it after a job without an exception, so the next call retries a failed run.
+            timeout: Seconds to wait for the lock, or `math.inf`. After that, the job is skipped. The default is 0, but an
+                at-least-once decorator waits for one lease and 5 s, so that a retry outlasts a holder that has died. A
+                call up to 30 s before a period also waits for that period.
             ttl, hold_at_most, label: As for `lock`.
         """
         request = JobRequest(one_name(name, "once"), options)
@@ -120,6 +178,7 @@ class Locks(Client):
 
         `for` and `async for` also give a lease for each term, and campaign again when their body ends. They have two
         traps: the LockLostError of `check()` ends the loop for good, and neither a loss nor a stop cancels the body.
+        `Campaign` has their rules.
 
         Args:
             ttl: As for `lock`.
@@ -128,7 +187,10 @@ class Locks(Client):
         return Campaign(self, one_name(name, "lead"), options)
 
     def status(self, name: Name) -> LockStatus:
-        """Reads the holders, the waiters and the last run of `name` from the store."""
+        """Reads the holders, the waiters and the last run of `name` from the store.
+
+        A status can be outdated when it arrives, so never use it in place of a lock.
+        """
         return self._send(StatusRequest(one_name(name, "status"), {}), _status)
 
     async def status_async(self, name: Name) -> LockStatus:
@@ -137,6 +199,8 @@ class Locks(Client):
 
     def connect(self, *, timeout: Duration | None = None) -> None:
         """Starts dlock and logs in to the store now, and not at the first request. Raises if that fails.
+
+        It is optional. Without it, the first request spends part of its timeout on connecting.
 
         `timeout` is in seconds. The default is the store's `connect-wait`.
         """
@@ -149,7 +213,11 @@ class Locks(Client):
     def close(self) -> None:
         """Fails all waits, refuses new requests, and tells leaders to end their work, as `Campaign.stop` does.
 
-        Leases stay held; dlock ends after the last release.
+        Leases stay held; dlock ends after the last release. Leaving `with locks` or `async with locks` does the same, and
+        so does dropping the object.
+
+        An idle dlock stays until then. So call this before you wait for all children with `os.wait()`, and create a new
+        `Locks` for later requests.
         """
         child = self._mark_closed()
         if child is not None and child.close():

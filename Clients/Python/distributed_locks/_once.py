@@ -48,8 +48,21 @@ else:
 class OnceScope(Scope, Generic[_Run_co]):
     """The result of `Locks.once`, as a decorator, or for one `with` or `async with` statement.
 
+    The decorator passes the `Run` to an optional parameter `run`, which comes first, or after `self`. Callers leave it
+    out. The options are evaluated once, so a `slot` stays the same for all calls. The rules of `LockScope` apply too: put
+    `@app.task` or `@scheduler.scheduled_job` above it.
+
     Entering gives a `Run` if the job is due, and None if it is skipped. The block runs in both cases. Leaving reports how
-    the run has ended.
+    the run has ended. Here the default timeout is always 0. So with at-least-once, pass one that is longer than the lease:
+
+    ```python
+    job = locks.once("migration", slot="v2", guarantee="at_least_once", timeout=600)
+    with job as run:
+        if run:
+            migrate()
+        elif job.reason == "busy":
+            raise RuntimeError("The migration has not ended.")
+    ```
     """
 
     _method = "once"

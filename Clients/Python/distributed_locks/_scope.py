@@ -43,7 +43,22 @@ class Scope:
 
 
 class LockScope(Scope):
-    """The result of `Locks.lock`, for one `with` or `async with` statement, or as a decorator."""
+    """The result of `Locks.lock`, for one `with` or `async with` statement, or as a decorator.
+
+    To hold a lock beyond one block, use `Locks.acquire` or an `ExitStack`. Never write `lock(...).__enter__()`: the lock
+    is released as soon as this object is garbage collected.
+
+    Do not `yield` inside a block, except in a context manager. A generator keeps its lock until it is closed or
+    collected. And a loss in an async generator cancels the consumer's task, which gets no LockLostError.
+
+    As a decorator, it holds the lock for each call of a plain or async function. The function gets no lease. Use a block
+    if you need the token or `check()`, or if the name depends on the arguments. Generators are refused, since their body
+    would run after the release. Returning a generator or an unfinished task gets a warning.
+
+    Put the decorator directly above the `def`. A task queue, a scheduler or a web framework registers the function below
+    its own decorator, and would call that without the lock. The client warns of this order for task queues and
+    APScheduler, but cannot detect it for a route.
+    """
 
     _method = "lock"
     _lease: Lease

@@ -11,7 +11,7 @@ SkipReason = Literal["already_done", "busy"]
 
 @dataclass(frozen=True)
 class Participant:
-    """A holder or a waiter. The fields are those of `dlock status --json`."""
+    """A holder or a waiter. The fields are those of `dlock status --json`. An unknown value is None."""
 
     host: str | None = None
     pid: int | None = None
@@ -65,11 +65,14 @@ class LockStatus:
 class Skipped(str):
     """What a function under `@locks.once(...)` returns in place of its result, if it has not run.
 
-    It is false. It is also a string, such as "skipped: busy", so that a task queue can store it as JSON.
+    It is false. It is also a string, such as "skipped: busy", so that a task queue can store it as JSON. Celery's
+    `get()` then returns plain text.
     """
 
     reason: SkipReason
-    """`already_done` if the slot has its run, which may have failed or may still run. `busy` if another has the lock."""
+    """`already_done` if the slot has its run, which may have failed or may still run. `busy` if another has the lock,
+    and the job is still due.
+    """
     last_run: LastRun | None
     """The run that has used up the slot. None if the lock was busy."""
 

@@ -12,8 +12,10 @@ __all__ = ["simulate_loss"]
 def simulate_loss(locks: Locks, name: str | bytes) -> None:
     """Makes the leases that `locks` holds on `name` lost, with the reason "revoked". That includes runs and terms.
 
-    Only the client is affected: the store keeps the lock until the release. Raises InvalidRequestError if `locks` holds
-    no such lease.
+    Only the client is affected: the store keeps the lock until the release, and records a job's outcome as usual. So a
+    second client cannot take the lock while the work is still running.
+
+    Raises InvalidRequestError if `locks` holds no such lease.
     """
     message = f"The lock {name!r} was lost: simulate_loss() was called."
     wanted = name_bytes(one_name(name, "simulate_loss"))
