@@ -3,17 +3,22 @@
 /** A name is text, or any bytes. */
 export type Name = string | Uint8Array;
 
-/** One name, or several that are held together. */
+/** One name, or several: all are held, or none. */
 export type Names = Name | readonly Name[];
 
+/** The options of `withLock`, `acquire` and `tryAcquire`. */
 export interface LockOptions {
     /** How long to wait. 0 does not wait. The default is no limit, as is `Infinity`. */
     timeoutMs?: number | undefined;
-    /** The lease, which dlock renews; 30 s by default. Files have none, and ZooKeeper uses its session timeout. */
+    /**
+     * The lease, which dlock renews; 30 s by default. Files have none, and ZooKeeper uses its session timeout. On
+     * Redis, at most the URL's `restart-grace`.
+     */
     ttlMs?: number | undefined;
     /**
      * Releases the lock after this time, even if the program hangs. The lock counts as lost a third of this time
-     * earlier, or at most 5 s earlier: the work must end by then.
+     * earlier, or at most 5 s earlier: the work must end by then. With 9,000 the body has 6 s; with 60,000 it has 55 s.
+     * Without this option, a program that hangs keeps its lock.
      */
     holdAtMostMs?: number | undefined;
     /** Holds the names as a reader. */
@@ -32,7 +37,13 @@ export interface LockOptions {
     signal?: AbortSignal | null | undefined;
 }
 
-/** A held lock. Its functions work when destructured. */
+/**
+ * A held lock. Its functions work when destructured.
+ *
+ * After a loss, the end of `await using` throws the `LockLostError`. But it does not repeat one that `check()` or
+ * `signal.throwIfAborted()` has thrown, so a block that catches that error must handle the loss. If anything else in
+ * the block throws, such as an aborted `fetch`, JavaScript makes a `SuppressedError`, whose `error` is the loss.
+ */
 export interface Lease extends AsyncDisposable {
     /** The first of `tokens`. */
     readonly token: bigint;
@@ -46,14 +57,25 @@ export interface Lease extends AsyncDisposable {
     readonly resources: readonly string[];
     /**
      * Aborts with a `LockLostError` when the lock is lost. Aborts with a `LockReleasedError`, before the release, when
-     * a body throws and at the end of a leader's term. It does not abort at other releases.
+     * a body throws and at the end of a leader's term. The release does not wait for aborted work.
+     *
+     * It does not abort when the body of `withLock` or `once` returns, since the result may be a stream that uses it.
+     * Nor does it at `release()`, or at the end of `await using`.
      */
     readonly signal: AbortSignal;
-    /** Throws `LockLostError` or `LockReleasedError` unless the lock is held. Needs no turn of the event loop. */
+    /**
+     * Throws `LockLostError` or `LockReleasedError` unless the lock is held. Needs no turn of the event loop.
+     *
+     * It reads dlock's waiting events, at most once a millisecond. So it sees a forced release, also on files. After a
+     * blocked event loop has let the pipe fill up, it blocks until dlock has caught up, for about a second at most.
+     */
     readonly check: () => void;
     /** Releases the lock. Only the first call can throw: `LockLostError`, or `DlockError` if dlock does not answer. */
     readonly release: () => Promise<void>;
-    /** After `release()`: true if the store has not confirmed it within 5 s. dlock keeps trying. */
+    /**
+     * After `release()`: true if the store has not confirmed it within 5 s. dlock keeps trying, and others may wait
+     * until the lease ends.
+     */
     readonly releasePending?: boolean;
 }
 
@@ -67,6 +89,7 @@ export interface OnceOptions extends Pick<LockOptions, "ttlMs" | "holdAtMostMs" 
 
 /** A job for each period of the calendar. Weeks begin on Monday. */
 export interface CalendarOptions extends OnceOptions {
+    /** One run in each of these periods. */
     each: "hour" | "day" | "week" | "month";
     /** A time zone such as `Europe/Berlin`. The default is UTC, not the machine's zone. */
     zone?: string | undefined;
@@ -77,6 +100,7 @@ export interface CalendarOptions extends OnceOptions {
 
 /** A job for each period of a fixed length. */
 export interface FixedPeriodOptions extends OnceOptions {
+    /** One run in each period of this length. */
     perMs: number;
     /** When one of the periods begins; 1 January 1970 UTC by default. */
     start?: Date | undefined;
@@ -85,10 +109,12 @@ export interface FixedPeriodOptions extends OnceOptions {
     slot?: undefined;
 }
 
+/** A job for each period, of either kind. */
 export type PeriodOptions = CalendarOptions | FixedPeriodOptions;
 
 /** A job for a slot that the caller names, such as a version. */
 export interface SlotOptions extends OnceOptions {
+    /** One run for this name. */
     slot: string;
     each?: undefined;
     zone?: undefined;
@@ -104,13 +130,25 @@ export interface Run extends Lease {
 
 /** The lease of a job's body, with its period by the store's clock. Use that, not `new Date()`. */
 export interface PeriodRun extends Run {
-    /** A `Date` has no zone: format it with the job's `timeZone`. */
+    /**
+     * A `Date` has no zone: format it with the job's `timeZone`. June in Berlin begins on 31 May at 22:00 UTC, so on a
+     * machine in UTC, `periodStart.getMonth()` says May.
+     *
+     * ```js
+     * const month = new Intl.DateTimeFormat("sv-SE", { timeZone: zone, year: "numeric", month: "2-digit" });
+     * const thisMonth = month.format(periodStart); // "2026-06"
+     * const lastMonth = month.format(periodStart.getTime() - 1); // "2026-05"
+     * ```
+     */
     readonly periodStart: Date;
     /** The start of the next period. */
     readonly periodEnd: Date;
 }
 
-/** Whether `once` has run its body. A run that is `already_done` may have failed, or may still be in progress. */
+/**
+ * Whether `once` has run its body. A run that is `already_done` may have failed, or may still be in progress. With
+ * `busy`, others have the lock.
+ */
 export type OnceResult<T> =
     | { readonly ran: true; readonly value: T; readonly reason?: undefined; readonly lastRun?: undefined }
     | { readonly ran: false; readonly value?: undefined; readonly reason: "already_done"; readonly lastRun: LastRun }
@@ -131,21 +169,27 @@ export interface LastRun {
     readonly label?: string;
 }
 
+/** The options of `lead`. */
 export interface LeadOptions extends Pick<LockOptions, "ttlMs"> {
     /** The election's value, such as this server's address. Others read it as the `label` of the holder. */
     label?: string | undefined;
-    /** Ends the campaign, which then throws the signal's reason. It also aborts the signal of a leader's body. */
+    /**
+     * Ends the campaign, which then throws the signal's reason. It also aborts the signal of a leader's body. That
+     * process leads until its body ends, and no campaign follows.
+     */
     signal?: AbortSignal | null | undefined;
 }
 
+/** The options of `status`. */
 export type StatusOptions = Pick<LockOptions, "signal">;
 
+/** The options of `connect`. */
 export interface ConnectOptions extends Pick<LockOptions, "signal"> {
     /** How long to wait for the store; not `Infinity`. The default is its `connect-wait`. */
     timeoutMs?: number | undefined;
 }
 
-/** Who holds a lock, and who waits for it. It can be outdated when it arrives. */
+/** Who holds a lock, and who waits for it. It can be outdated when it arrives, so it cannot replace a lock. */
 export interface LockStatus {
     readonly name: string;
     readonly held: boolean;
@@ -158,7 +202,10 @@ export interface LockStatus {
     readonly lastRun?: LastRun;
 }
 
-/** A holder or a waiter. Unknown members are left out. */
+/**
+ * A holder or a waiter, with the fields of `dlock status --json` in camel case. Unknown members are left out. `token`
+ * and `sequence` are `bigint`s, which `JSON.stringify` refuses.
+ */
 export interface Participant {
     readonly host?: string;
     readonly pid?: number;
@@ -195,26 +242,102 @@ export interface Participant {
     readonly guardedBy?: number;
 }
 
+/** The options of `new Locks`. */
 export interface LocksOptions {
-    /** The path of that program. */
+    /**
+     * The path of the `dlock` program. Without it, the client runs the first of these:
+     *
+     * 1. `bin/dlock` beside `mod.js`. Deno must be allowed to run that file, and to read the package's folder.
+     * 2. The one on `PATH`.
+     * 3. The one in the platform's package, such as `swift-distributed-locks-linux-x64`.
+     *
+     * It skips one that Deno may not run, or that is older than 0.6.0, if another will do.
+     */
     dlock?: string | undefined;
-    /** Gets the warnings of the client and of dlock, which otherwise go to standard error. */
+    /**
+     * Gets the warnings of the client and of dlock, which otherwise go to standard error. If it throws, the warning
+     * goes to standard error too.
+     */
     onWarning?: ((message: string) => unknown) | undefined;
 }
 
-/** The locks of one store. A `dlock` process, started at the first request, holds and renews them. */
+/**
+ * The locks of one store. A `dlock` process, started at the first request, holds and renews them. That process ends
+ * after `close()`, or when this object is garbage-collected, which never happens while a request is open.
+ *
+ * **Requests.** Locks are not re-entrant: two requests of one program conflict as two programs do. Requests for one
+ * name join its queue in the order of the calls, also after a cancellation. Requests for several names and for pools
+ * have no such order. At most 10,000 requests can wait or hold at once.
+ *
+ * **The event loop.** A wait, a campaign, a release, and the body of `withLock`, `once` or `lead` keep the program
+ * alive. An idle client and a lease from `acquire` do not. So a body whose promise never settles keeps its lock.
+ *
+ * You may block the event loop right after a request or a release, since the client writes it to dlock during the
+ * call. There are two exceptions. A request that you make while dlock still starts needs a turn of the event loop. And
+ * if dlock has stopped reading, Node keeps the unwritten data until the next `check()` or turn of the event loop.
+ *
+ * **Signals and exits.** If the program gets INT or TERM and cleans up, the locks stay held until their release. If it
+ * exits or is killed, dlock releases them.
+ *
+ * In a container, dlock ends with PID 1. So a program that is PID 1, or its child, releases the main thread's locks
+ * itself, after its `exit` and `unload` listeners, and waits at most 6 s for that. It releases nothing if:
+ *
+ * - a thread of `node:worker_threads` still runs, or in Node a file operation or a child process, since that may be
+ *   work under a lock;
+ * - a package such as signal-exit has replaced `process.emit`, since its handlers come last;
+ * - a signal kills the program, or Deno ends on an uncaught error, since no listener runs;
+ * - an `exit` listener was added in the last second, and after the last request.
+ *
+ * **Failures.** If the server does not answer, or dlock is stopped, a lock counts as lost before its lease ends. Locks
+ * in files stay held. If dlock is killed, the loss has the reason `dlock_ended`, and the next request starts a new
+ * process. A server then keeps the locks for the rest of their leases.
+ *
+ * In Deno, each `Locks` also has a thread. If that fails, or does not answer for 5 s, all leases are lost with
+ * `dlock_ended`, and all waits fail. The locks stay held until their release.
+ *
+ * **Worker threads.** dlock gets the worker's `process.env`, in Deno as in Node. In Node, await `close()` in a worker
+ * before it is terminated, calls `process.exit`, or ends with a lease. Otherwise its locks are released, but its dlock
+ * stays as a zombie until the program ends. On Linux, each worker that finds five such zombies warns.
+ *
+ * **Clocks.** If the wall clock is set forward past a lease's deadline, the lease counts as lost. JavaScript cannot
+ * tell that from a suspension of the machine, which only the wall clock shows.
+ *
+ * **Subclasses.** `withLock` and `tryAcquire` call `acquire`, so a subclass can override it to change the names.
+ * `once`, `lead` and `status` do not call it: override them too. If a subclass overrides only `acquire`, each of them
+ * warns once, and uses the name as given. `simulateLoss` takes the changed name.
+ */
 export class Locks implements AsyncDisposable {
-    /** Without `url`, the store is that of the dlock command. */
+    /**
+     * `url` is a store's URL or a folder. Without it, the store is that of the dlock command.
+     *
+     * A relative folder starts at the working directory in which you create the `Locks`. Each new dlock process reads
+     * `DLOCK_STORE`, the option `dlock` and the files that a URL names again, so write absolute paths there.
+     */
     constructor(url?: string | URL, options?: LocksOptions);
-    /** Runs `body` under the lock, and returns its result. Throws `LockLostError` if the lock was lost meanwhile. */
+    /**
+     * Runs `body` under the lock, releases, and returns the body's result.
+     *
+     * Throws `LockLostError` if the lock was lost meanwhile. If the body has thrown another error, that is the `cause`.
+     */
     withLock<T>(names: Names, body: (lease: Lease) => T | PromiseLike<T>): Promise<T>;
     withLock<T>(names: Names, options: LockOptions | undefined, body: (lease: Lease) => T | PromiseLike<T>): Promise<T>;
-    /** Waits for the lock. The caller must release it. Prefer `withLock`, which also stops work that has failed. */
+    /**
+     * Waits for the lock. Release it in `finally`, or declare it with `await using`.
+     *
+     * Use this only for a lock that must outlive a function. Prefer `withLock`, which also stops work that has failed.
+     */
     acquire(names: Names, options?: LockOptions): Promise<Lease>;
     /** Returns null if others have the lock. */
     tryAcquire(names: Names, options?: Omit<LockOptions, "timeoutMs">): Promise<Lease | null>;
     /**
-     * Runs `body` under the lock, unless the present period or the slot has had its run, on any machine.
+     * Runs `body` under the lock, unless the present period or the slot has had its run, on any machine. Give
+     * exactly one of `each`, `perMs` and `slot`. Swift, Python and `dlock run` share the job if they use its name and
+     * period.
+     *
+     * It starts no timer: call it from a scheduler, or in a loop.
+     *
+     * A body that throws counts as failed. A body that returns counts as a success, so throw if you stop early, as
+     * `signal.throwIfAborted()` does.
      *
      * A call up to 30 s before a period waits for that period, whatever its `timeoutMs`. Only the last 13 slots are
      * remembered, so a slot is no idempotency key.
@@ -231,30 +354,57 @@ export class Locks implements AsyncDisposable {
     /**
      * Campaigns until this process leads, and then runs `body`. Settles as a body does that ends while it leads.
      *
-     * The term ends with the body, and its signal then aborts.
+     * The term ends with the body, and its signal then aborts. So a body that only starts a timer must then wait for
+     * that signal. The body runs again in each term, so create its resources inside it. A term's `release()` lets the
+     * next candidate lead at once; `lead` still ends with its body.
      *
      * A loss aborts that signal too. `lead` then waits for the body, discards its result, warns, and campaigns again.
-     * A campaign outlasts an outage of the store, and a killed dlock. `close()` ends it with `LocksClosedError`.
+     *
+     * A campaign outlasts an outage of the store. If dlock is killed, it warns, and continues with a new process after
+     * a second. Another error, such as a wrong password, is thrown. `close()` ends a campaign with `LocksClosedError`;
+     * a leader goes on, but no campaign follows.
+     *
+     * ```js
+     * const shutdown = new AbortController();
+     * process.once("SIGTERM", () => shutdown.abort());
+     *
+     * try {
+     *   await locks.lead("scheduler", { signal: shutdown.signal }, ({ signal, token }) => runScheduler(signal, token));
+     * } catch (error) {
+     *   if (!shutdown.signal.aborted) throw error;
+     * }
+     * ```
      */
     lead<T>(name: Name, body: (term: Lease) => T | PromiseLike<T>): Promise<T>;
     lead<T>(name: Name, options: LeadOptions | undefined, body: (term: Lease) => T | PromiseLike<T>): Promise<T>;
     /** Reads the holders, the waiters and the last run. It takes no lock. */
     status(name: Name, options?: StatusOptions): Promise<LockStatus>;
-    /** Starts dlock, connects and logs in now, instead of at the first request. */
+    /**
+     * Starts dlock, connects and logs in now. Throws if the URL or the password is wrong, or the store is down.
+     *
+     * It is optional. Without it, the first request spends part of its timeout on connecting.
+     */
     connect(options?: ConnectOptions): Promise<void>;
-    /** Fails all waits, and refuses new requests. Held locks stay held; dlock exits after the last release. */
+    /**
+     * Fails all waits and campaigns, and refuses new requests. Held locks stay held; dlock exits after the last
+     * release.
+     */
     close(): Promise<void>;
     [Symbol.asyncDispose](): Promise<void>;
 }
 
 /**
- * For tests: makes the leases that `locks` holds for `name` lost, with the reason `revoked`.
+ * For tests: makes the leases that `locks` holds for `name` lost, with the reason `revoked`. It also works in `once`
+ * and `lead`.
  *
- * The store keeps the lock until its release. Throws `InvalidRequestError` if `locks` holds no such lease.
+ * Only the client is affected: the store keeps the lock until its release, and records a job's outcome as usual. So a
+ * second client cannot take the lock while the work is still running.
+ *
+ * Throws `InvalidRequestError` if `locks` holds no such lease.
  */
 export function simulateLoss(locks: Locks, name: Name): void;
 
-/** The base of all errors of this package. */
+/** The base of all errors of this package. The stack shows the call that made the request. */
 export class LockError extends Error {
     constructor(kind: string, message: string);
     /** A stable word, such as `busy` or `unreachable`. More may follow. */
@@ -262,36 +412,59 @@ export class LockError extends Error {
     /** The name or names, as the request gave them. Undefined if the call has no name. */
     readonly lockName: Names | undefined;
 }
-/** Others have the lock, and `timeoutMs` is 0. */
+/** Others have the lock, and `timeoutMs` is 0. The kind is `busy`. */
 export class LockBusyError extends LockError {}
-/** Others still had the lock after `timeoutMs`. */
+/** Others still had the lock after `timeoutMs`. The kind is `timed_out`. */
 export class LockTimeoutError extends LockError {}
-/** The lock is lost. Stop the work. */
+/** The lock is lost. Stop the work. The kind is `lost`. */
 export class LockLostError extends LockError {
     constructor(reason: string, message: string);
-    /** `expired`, `held_too_long`, `revoked`, `removed`, `session_ended` or `dlock_ended`. More may follow. */
+    /**
+     * Why the lock is lost. More reasons may follow.
+     *
+     * - `expired`: No renewal was confirmed in time.
+     * - `held_too_long`: `holdAtMostMs` is about to pass.
+     * - `revoked`: The lock was released by force.
+     * - `removed`, `session_ended`: The store no longer has the lock, or its session.
+     * - `dlock_ended`: The dlock process, or the way to it, is gone.
+     */
     readonly reason: string;
 }
-/** `check()` was called after the release. Also the signal's reason after a body has thrown, or a term has ended. */
+/**
+ * `check()` was called after the release. Also the signal's reason after a body has thrown, or a term has ended. The
+ * kind is `released`.
+ */
 export class LockReleasedError extends LockError {
     constructor();
 }
-/** The store does not answer, or answers with an error. */
+/** The store does not answer (`unreachable`), or answers with an error (`store_failed`). */
 export class StoreError extends LockError {}
-/** The store denies access. */
+/** The store denies access. The kind is `denied`. */
 export class AccessDeniedError extends LockError {}
-/** At-least-once work has succeeded, but may not be marked. So it may be repeated. */
+/** At-least-once work has succeeded, but may not be marked. So it may be repeated. The kind is `not_recorded`. */
 export class RunNotRecordedError extends LockError {}
-/** The request or the URL is wrong, the store or an older dlock cannot do it, or too many requests are open. */
+/**
+ * The request or the URL is wrong, or too many requests are open (`invalid`); or the store or an older dlock cannot do
+ * it (`unsupported`).
+ */
 export class InvalidRequestError extends LockError {
     /** `too_many_requests` if 10,000 are open. The same request may succeed later. */
     readonly reason: string | undefined;
 }
-/** dlock is missing, is too old, has died during a wait, or does not answer. */
+/**
+ * dlock is missing, is too old, has died during a wait, or does not answer. The kind is `dlock`. If dlock cannot start,
+ * `cause` is the runtime's error.
+ *
+ * If dlock does not answer, a call fails:
+ *
+ * - after 60 s, for the start of dlock, `tryAcquire`, `status` and `connect`;
+ * - 15 s after its timeout, for a wait that has one;
+ * - after 15 s, for a release. The release of a job also gets the rest of its lease, to record the run.
+ */
 export class DlockError extends LockError {
     constructor(message: string);
 }
-/** `close()` was called. */
+/** `close()` was called. The kind is `closed`. */
 export class LocksClosedError extends LockError {
     constructor();
 }
