@@ -16,7 +16,7 @@ struct CheckCommand: AsyncParsableCommand {
     )
 
     @OptionGroup var store: StoreOptions
-    @Flag(name: .shortAndLong, help: "Print only errors.")
+    @Flag(name: .shortAndLong, help: ArgumentHelp(RequestOption.quiet.help))
     var quiet = false
     @Flag(help: "Print JSON, a document for each lease.")
     var json = false

@@ -106,7 +106,7 @@ extension RequestOption {
     static let label = Self(
         "label",
         value: "text",
-        help: "The holder label that other users see (default: the name of the command)."
+        help: "The holder label that other users see (default: the name of the command). '' hides it."
     ) { $1.label = $0 }
-    static let quiet = Self("quiet", "q", help: "Print only errors.") { $1.quiet = true }
+    static let quiet = Self("quiet", "q", help: "Print only errors and serious warnings.") { $1.quiet = true }
 }

@@ -84,6 +84,9 @@ struct Invocation: Sendable {
 
     /// Warns of the traces of an empty variable without quotes. The clear ones also count with `--quiet`: the command
     /// would run under the wrong lock, and nothing else would show that.
+    ///
+    /// The clear traces are an option that has taken another option as its value, and a shell as the lock's name
+    /// (`dlock run -- sh job.sh`). Another program as the name (`dlock run -- ls /tmp`) may be meant.
     private func warnOfMissingWord() {
         if isNameMeantAsShell || (!request.quiet && isNameMeantAsCommand) {
             Console.error(

@@ -99,7 +99,7 @@ extension RunOption {
         "restart",
         value: "policy",
         help:
-            "Stand by again after the leadership was lost (on-loss, the default), also after the command has ended by itself (always), or never."
+            "Stand by again after the leadership was lost (on-loss, the default), also after the command has ended by itself (always), or never. With never, a loss exits with 80."
     ) { text, invocation in
         guard let policy = RestartPolicy(rawValue: text) else {
             throw ValidationError("it is on-loss, always or never")
