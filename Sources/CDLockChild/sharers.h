@@ -12,7 +12,12 @@
 //
 // The work is the "sharers", which have the script's open file description, and their descendants. A process whose
 // descriptors /proc hides counts as a sharer if it was one when the hold began. Keepers, of this hold or of another
-// one, are never work.
+// one, are never work. Nor is the script around a block `( … ) 9>>FILE`, the rest of the process group, or a process
+// that has opened the same path itself, such as a waiter.
+//
+// So a privileged program, such as `sudo`, is work if it has replaced the script, or descends from the work. One whose
+// parent has exited cannot be found, nor can any if /proc is mounted with `hidepid`. The lock is still kept for as long
+// as such a process has the descriptor.
 //
 // An interactive shell is no exception, since nothing tells a person from a script that is fed to a terminal.
 //

@@ -33,6 +33,7 @@ enum ChildExit: Sendable, Hashable {
     ///
     /// It dies of a signal of the keyboard: an interactive shell breaks off a loop when a command dies that way, but
     /// not when it exits with code 130. It also dies of TERM, which systemd counts as a clean stop, unlike code 143.
+    /// As PID 1, which cannot die of these signals, `dlock` exits with 128 plus the signal's number instead.
     func endThisProcess() -> Never {
         if case .signalled(let signal) = self, [SIGINT, SIGQUIT, SIGTERM].contains(signal) {
             SignalSource.reraise(signal)

@@ -30,6 +30,14 @@ struct ChildSupervisor: Sendable {
     /// another process has sent) is waited for with the whole of its process group, which is killed after the time that
     /// ``CommandEnding/killAfter`` gives it; after an order to terminate, at the order to kill.
     ///
+    /// TERM goes to the process group. A process in another group gets it from its parent, or from this process once
+    /// that parent has exited. After a forwarded TERM, the command itself may take its time, and further signals reach
+    /// its leftover processes too.
+    ///
+    /// If Ctrl-C or another process kills the command itself (`pkill -f job.sh`), workers in other groups get TERM at
+    /// once. The command's group gets TERM a second later, unless it has already got Ctrl-C. A worker in its own
+    /// session (`setsid`) then counts as a daemon.
+    ///
     /// Cancellation of the task kills the process group of the child, and the function still waits for the end. Signals
     /// that arrive too late for the child stay in the source.
     ///

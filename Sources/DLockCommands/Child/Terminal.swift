@@ -39,7 +39,8 @@ final class Terminal: Sendable {
 
     /// Whether this process is a foreground job of its own, and nothing but the terminal is attached to it.
     ///
-    /// Such a job can hand over the terminal as a whole: no other process of its group would miss it.
+    /// Such a job can hand over the terminal as a whole: no other process of its group would miss it. So the
+    /// command gets the terminal at once, and in any other job only when it first uses it.
     var isExclusive: Bool {
         let group = getpgrp()
         return group == getpid()

@@ -16,6 +16,10 @@ import SystemCLibrary
 /// The script continues only when the lock is held and a guard exists. The guard is a process that ends the work if the
 /// keeper dies, or if the keeper stays stopped until the lease runs out. The lock is released only after the work has
 /// ended. If the lock is lost first, the keeper ends the work.
+///
+/// Once it has the lock, the keeper ignores Ctrl-C, TERM and HUP, also when systemd signals the whole unit: the
+/// script's steps may still run. Unlike `dlock run` it forwards no signal, so after a TERM to the script alone its
+/// steps continue under the lock.
 struct Keeper {
     private let arguments: HoldArguments
     private let front: HoldFront

@@ -4,6 +4,10 @@ import DistributedLocks
 ///
 /// While the lease may still be held until a known instant, the command is asked to end some time before and killed
 /// just before; once the lease is lost, it is asked at once and killed a moment later.
+///
+/// The times also hold for processes that outlive the command itself. If a renewal succeeds after TERM, the lease is no
+/// longer about to end, and no kill is planned. Leftover processes then get KILL `--kill-after` after the command's
+/// end, and have at least ``grace``.
 struct LossPlan: Sendable {
     /// How long a command has to end by itself, at the most.
     static let grace = Duration.seconds(5)

@@ -1,5 +1,8 @@
 /// `dlock release --fd N`, which ends the hold that a script has begun with `dlock hold --fd N`. The hold's background
 /// process, the keeper, releases the lock, and this command waits for that.
+///
+/// The hold ends even if a daemon has inherited the descriptor. The command waits while the keeper is stopped, or
+/// retries during an outage. It exits with 0 if the descriptor has no hold.
 extension ReleaseCommand {
     /// The descriptor, if the command line is exactly `release --fd N`. This shortcut skips ArgumentParser, which would
     /// take longer than the release.
