@@ -1,3 +1,5 @@
+// Provides the process's arguments as bytes, without /proc.
+
 #include <stddef.h>
 #include <stdio.h>
 

@@ -1,3 +1,5 @@
+// Remembers the inherited descriptors, and closes those that a command, guard or keeper must not keep.
+
 #if defined(__linux__) && !defined(_GNU_SOURCE)
 #define _GNU_SOURCE
 #endif

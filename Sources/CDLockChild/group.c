@@ -1,3 +1,5 @@
+// Identifies a process group by its leader's pidfd, since pids are reused.
+
 #if defined(__linux__) && !defined(_GNU_SOURCE)
 #define _GNU_SOURCE
 #endif

@@ -1,3 +1,5 @@
+// The guard: the process that ends the work if `dlock`, or the keeper of `dlock hold`, dies or is stopped.
+
 #if defined(__linux__) && !defined(_GNU_SOURCE)
 #define _GNU_SOURCE
 #endif

@@ -1,3 +1,5 @@
+// As pid 1, `dlock` forks first. The first process reaps orphans and forwards signals.
+
 #if defined(__linux__) && !defined(_GNU_SOURCE)
 #define _GNU_SOURCE
 #endif

@@ -1,3 +1,5 @@
+// Forks the command and its guard. The command waits until the guard exists, so it never runs unguarded.
+
 #if defined(__linux__) && !defined(_GNU_SOURCE)
 #define _GNU_SOURCE
 #endif

@@ -1,3 +1,5 @@
+// Builds paths in /proc, and lists pids and descriptors, without allocating memory.
+
 #if defined(__linux__) && !defined(_GNU_SOURCE)
 #define _GNU_SOURCE
 #endif

@@ -1,3 +1,6 @@
+// Prepares the process at startup, and provides its environment and the terminal's size. After a fork it continues on
+// a new thread, since Swift's locks would use the thread ID from before the fork.
+
 #if defined(__linux__) && !defined(_GNU_SOURCE)
 #define _GNU_SOURCE
 #endif

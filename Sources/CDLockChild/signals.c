@@ -1,3 +1,5 @@
+// Receives signals through a pipe, resets them for a child, and stops or ends `dlock` by a signal.
+
 #if defined(__linux__) && !defined(_GNU_SOURCE)
 #define _GNU_SOURCE
 #endif

@@ -1,3 +1,5 @@
+// The calls that Swift makes for a running command: wait, signal, set the deadlines, reap, and dismiss the guard.
+
 #if defined(__linux__) && !defined(_GNU_SOURCE)
 #define _GNU_SOURCE
 #endif
