@@ -2,6 +2,9 @@ import ArgumentParser
 import DistributedLocks
 
 /// `dlock wait`.
+///
+/// It usually returns as soon as the lock is free, because the store notifies it. It can be a second late if the lock
+/// changes all the time, or the store cannot notify. On PostgreSQL it notices a shortened lease up to 5 s late.
 struct WaitCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "wait",

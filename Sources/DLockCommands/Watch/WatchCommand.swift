@@ -2,6 +2,9 @@ import ArgumentParser
 import DistributedLocks
 
 /// `dlock watch`.
+///
+/// It polls at its `--interval`; on Kubernetes it watches. It needs a reachable store to start. It reports later
+/// outages, and retries.
 struct WatchCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "watch",
