@@ -1,7 +1,7 @@
 import DistributedLocks
 import Testing
 
-/// The cases of docs/operating/troubleshooting.md in which a body in the current task needs `@concurrent`.
+/// The cases in which a body in the current task needs `@concurrent`.
 @Suite struct NonSendableValueTests {
     private protocol Saving {
         func save() async
