@@ -33,7 +33,8 @@ struct HeldLocks: Sendable {
         )
     }
 
-    /// Releases the locks. Prints an error for each one that may stay locked.
+    /// Releases the locks. Prints an error for each one that may stay locked. The exit code of `dlock` is still that of
+    /// the command.
     ///
     /// - Returns: The results, in the order of the leases.
     @discardableResult

@@ -43,6 +43,8 @@ extension CommandRunner {
         Console.error("the command has failed with exit code \(code); campaigning again \(time)")
     }
 
+    /// Whether to campaign again. With `--restart always`, a command that handles Ctrl-C and exits with 0 has ended by
+    /// itself, and is restarted. A second Ctrl-C ends `dlock`.
     private func goesOn(after cause: Cause) -> Bool {
         guard !signals.hasBeenAskedToEnd else { return false }
         return switch (cause, invocation.restart) {

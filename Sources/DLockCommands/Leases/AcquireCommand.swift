@@ -65,6 +65,9 @@ struct AcquireCommand: AsyncParsableCommand {
     }
 
     /// The leases, in the order of the command line.
+    ///
+    /// `--ttl` starts only when all locks are held. Until then they have ordinary leases, so a `dlock acquire` that
+    /// dies blocks others for at most 30 s.
     private func acquire(_ requester: CommandRequester) async throws -> [DetachedLease] {
         defer { requester.heir.dismiss() }
         let leases = try await wait(requester).detach(ttl: ttl)

@@ -5,6 +5,9 @@ import DistributedLocks
 ///
 /// That client is a holder, or a waiter of a pool (a set of resources, such as GPUs) that stays in the queue although
 /// resources are free. The caller decides who blocks the request (``Blockers``), and this type only compares the ages.
+///
+/// The age is measured by this machine's clock. A holder without a known age, such as another library's on Redis,
+/// raises no alert. A holder's purpose is unknown, so one that has a resource for maintenance raises it too.
 struct HolderAlert: CustomStringConvertible {
     private let name: LockName
     private let holder: Holder

@@ -6,6 +6,12 @@ import DistributedLocks
 /// The store reports a waiter to the lease (`onContention`). Waiters of a resource pool queue for the pool and not for
 /// one resource, so they cause no such report. A holder therefore publishes an "offer" to give its resource up, and a
 /// waiter then queues for that resource's lock.
+///
+/// Any waiter counts, also one that was there first. So if several replaceable runs wait, each starts in turn and is
+/// ended for the next one, and a run with `--next --replaceable` is ended by the waiters that it has passed.
+///
+/// A command gets the signal of `--yield-signal` only once it has a handler. Where `/proc` does not show handlers, it
+/// gets the signal after a second, which ends a command without a handler.
 extension CommandRunner {
     /// How long others wait before `dlock` warns that the command has no handler for the signal.
     private static let handlerPatience = Duration.seconds(3)

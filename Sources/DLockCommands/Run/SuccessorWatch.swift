@@ -1,6 +1,13 @@
 import DistributedLocks
 
 /// Finds the waiter that may replace a run with `--sequence`: one with an equal or higher number.
+///
+/// A waiter with a lower number is superseded; with `--rerun` or `--reset-sequence` it waits. A waiter without a
+/// number, or with one that belongs to another lock name, waits and keeps its place. A waiter with `--also` queues for
+/// one lock at a time, so it ends the run only once it queues for a lock that the run has.
+///
+/// A run with `--rerun` is ended only for the highest number that has started, or a higher one. If 415 has run, then
+/// 415 and 416 end a rollback with `--rerun --sequence 412`, but 413 does not.
 struct SuccessorWatch: Sendable {
     private static let polls = PollInterval(.milliseconds(100) ... .seconds(2))
     /// A waiter counts if two reads this far apart show it: a request that does not wait can queue for a moment.
