@@ -1,6 +1,13 @@
 /// A semaphore: at most ``permits`` holders at a time, each with a lease of its own.
+///
+/// A holder that crashes blocks only its permit, for as long as it would block a lock. While permits are held, a
+/// request with another number of permits throws ``LockError/invalid(_:)``.
+///
+/// Each permit has a fencing token, but a resource cannot reject the lower ones, since the holders work at the same
+/// time. Use a ``ResourcePool`` if you need fencing.
 public struct DistributedSemaphore: Sendable {
-    /// One permit, as a lock: acquire it, try it, or run a body under it.
+    /// One permit, as a lock: acquire it, try it, or run a body under it. Timeouts, cancellation and groups work as
+    /// for any lock.
     public let permit: DistributedLock
     /// The number of permits. All users of the name must agree on it.
     public let permits: Int

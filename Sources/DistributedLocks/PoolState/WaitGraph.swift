@@ -5,6 +5,9 @@
 /// waiter that can then be served is removed. The waiters that remain when nothing changes any more would wait forever.
 ///
 /// Owner IDs show the nesting: the upper half of a nested request's ID is the lower half of the claim around it.
+/// So a deadlock of two nested requests is not found if another lock is nested between them.
+///
+/// A job that runs `dlock acquire` for the resource that it holds is such a nested request: it waits for the job.
 struct WaitGraph {
     typealias Waiter = (name: LockName, claim: LockStatus.Participant)
 

@@ -62,7 +62,7 @@ package struct PoolLocks: Sendable {
     func ticket(count: Int) -> PoolTicket { PoolTicket(count: count, list: list, label: label, goesNext: goesNext) }
 
     /// Whether the list fits into the label of a ticket, where later waiters read it. If not, they have to assume that
-    /// this waiter wants every resource.
+    /// this waiter wants every resource. A list of 170 bytes always fits in a folder, and one of 940 bytes on a server.
     package func publishesList(count: Int) -> Bool {
         ticket(count: count).hasRoomForList(limit: service.capabilities.maximumLabelLength)
     }

@@ -7,6 +7,9 @@
 /// waiter can use, the waiter locks them, and adds the *entries* that show them as held.
 ///
 /// A waiter holds no resource while it waits for another one, so waiters cannot deadlock each other.
+///
+/// The exception is a waiter behind a second *drain*, an exclusive lock on the whole pool: it keeps the resources that
+/// it has taken. If it is paused at that point, they stay locked until their leases end.
 struct PoolWaiter {
     /// The poll intervals of a waiter that is held up by earlier ones. It has to poll, since no store announces that a
     /// waiter has left the middle of a queue.

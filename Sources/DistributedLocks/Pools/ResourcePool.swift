@@ -10,6 +10,9 @@ import Synchronization
 ///
 /// Waiters are served in order, and a later one may take what no earlier one can use. Clients may have different
 /// lists: no two holders ever have the same resource. See docs/guides/pools.md.
+///
+/// A pool costs more than a ``DistributedSemaphore``: taking a free resource needs three acquires, and a status that
+/// lists all holders.
 public struct ResourcePool<Resource: LosslessStringConvertible & Sendable>: Sendable {
     /// The resources that this client can use. Clients identify them by their `description`.
     public let resources: [Resource]

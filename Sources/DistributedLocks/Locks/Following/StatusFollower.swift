@@ -23,7 +23,8 @@ package final class StatusFollower: Sendable {
         let latch = Mutex(Latch<Void>())
     }
 
-    /// A signal can be lost, and a lease can be shortened.
+    /// A signal can be lost, and a lease can be shortened. So after `dlock renew` has shortened a reservation, the
+    /// waiters of its pool can take this long to notice that it has expired.
     private static let maximumAgeWithSignal = Duration.seconds(30)
     /// A watch can go silent, and the expiry of a waiter has no event.
     private static let maximumAgeWithWatch = Duration.seconds(15)
