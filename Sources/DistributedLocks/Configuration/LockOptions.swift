@@ -11,6 +11,7 @@ public struct LockOptions: Hashable, Sendable {
     /// ``Lease/release()`` has returned ``Lease/ReleaseResult/deferred``, or ``LockService/close()`` has returned. With
     /// any other store, such as ZooKeeper, this process keeps the name, and must run until ``LockService/drain()`` has
     /// returned. `close()` and the end of the process free the name early there.
+    /// A ``MemoryStore`` keeps the name until the time has passed or the store is closed.
     ///
     /// It does not apply to a lost lease, nor to an acquire that failed or was cancelled.
     public var holdAtLeast: Duration?
@@ -49,6 +50,9 @@ public struct LockOptions: Hashable, Sendable {
     ///
     /// Set it for the jobs of a `Service`. Without it a waiting call delays the shutdown and still runs its body, as a
     /// request in progress should.
+    ///
+    /// Catch that error in the service's `run()`. Set the option only on a job's outermost lock: once the shutdown has
+    /// begun, a call throws even if its lock is free. On an inner lock, that would end a job halfway.
     public var cancelsWaitOnShutdown: Bool
 
     /// Whether the request waits ahead of all ordinary waiters; off by default. Several such requests are served in
@@ -56,6 +60,9 @@ public struct LockOptions: Hashable, Sendable {
     ///
     /// In a pool it works on every store, for a list of exactly one resource. Other locks need memory, Redis,
     /// PostgreSQL or Kubernetes; elsewhere they throw ``LockError/unsupported(store:feature:)``.
+    ///
+    /// In a pool it waits for a drain, an exclusive lock on the pool's name, and is the first after it. Outside a pool,
+    /// a request that does not wait passes no waiter, since it does not queue.
     public var goesNext: Bool
 
     /// Describes how to hold a lock.

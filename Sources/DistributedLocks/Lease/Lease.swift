@@ -171,8 +171,9 @@ public final class Lease: Sendable {
     ///
     /// For work that can yield: finish the current step, release the lock, and acquire it again behind the others.
     /// All stores of this package support it (``StoreCapabilities/signalsContention``). In files and on ZooKeeper the
-    /// call comes after about 0.1 s. On other servers it may take a third of the time to live. In a pool, only as many
-    /// holders are called as the waiters need.
+    /// call comes after about 0.1 s. On Redis with client tracking it comes within a second, for an exclusive lock.
+    /// Otherwise it may take a third of the time to live. In a pool, only as many holders are called as the waiters
+    /// need. A body that runs under a pool's reservation, in `withLeases`, is not told of the pool's waiters.
     ///
     /// - Parameter action: Called on any thread: return quickly.
     public func onContention(_ action: @escaping @Sendable () -> Void) {

@@ -6,6 +6,9 @@
 /// queues for a lock in two cases: the lock is held without an entry, so that no entry will show its release; or the
 /// holder may yield, and learns of a waiter only from its lock's queue. Such a holder publishes an *offer*, unless
 /// it runs version 0.2.0.
+///
+/// So only the first waiter for a resource can ask its holder to stop, and only if that resource would serve the
+/// waiter. It asks no more holders than it needs.
 struct PoolSearch: Sendable {
     /// After this time a holder that was asked to yield is not counted on any more, and another one is asked.
     private static let yieldTimeout = Duration.seconds(120)

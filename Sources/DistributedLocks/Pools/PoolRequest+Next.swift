@@ -2,6 +2,8 @@
 // for the resource's own lock. Ordinary waiters as a rule only try that lock, so they fail while it is queued there.
 //
 // The request also takes a ticket in the pool's queue. The ticket does not decide its turn, but shows it in a status.
+//
+// After two drains in a row, an ordinary waiter can still go first: behind a second drain it keeps its resource.
 
 extension PoolRequest {
     /// Takes a ticket, waits for the resource's lock, adds the entry that shows the resource as held, and leaves the
