@@ -8,7 +8,8 @@ extension LockService {
     /// ``Lease/release()`` in the body: that only stops the renewals.
     ///
     /// Calls for one lease may be nested or concurrent; their bodies do not exclude each other. A body cannot change
-    /// the mode of the lease, or detach it with another time to live.
+    /// the mode of the lease, or detach it with another time to live. The text of a lease contains its mode and token.
+    /// So to change the mode, attach the lease, change it, detach it again, and use only the new text from then on.
     ///
     /// On Redis, the body starts only after a restart grace has ended.
     ///
