@@ -6,6 +6,17 @@ public struct FileStoreConfiguration: Sendable {
     ///
     /// Root must create the directory: `install -d -o root -g GROUP -m 2770 DIRECTORY`. Members can break each other's
     /// locks.
+    ///
+    /// They cannot use the directory to reach each other's files or processes. The store opens no symbolic link and no
+    /// file with a second hard link, and widens the permissions only of files that it has created. It sends no signal
+    /// to a process that a lock file names.
+    ///
+    /// All files are directly in the directory, with mode 660 or 1660. A lock cannot be used if its file has a second
+    /// hard link, as after `cp -al`, or lacks the group's permissions. A list of the locks omits it.
+    ///
+    /// The directory must contain no other files when it is first used; files that are added later are ignored. A
+    /// subdirectory named `locks` marks the store of a single user, and is always refused. `dlock doctor` names other
+    /// files, and those that cannot be used.
     public var group: String?
     /// Finds the kind of file system that the directory is on.
     package var fileSystemProbe: @Sendable (Descriptor) -> FileSystemKind = { FileSystemKind.probe($0) }

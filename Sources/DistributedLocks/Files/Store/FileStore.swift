@@ -8,6 +8,10 @@ import Synchronization
 /// waiters, which get the locks; no waiter polls. A release wakes only the next waiter, by a message through a named
 /// pipe.
 ///
+/// The first waiter watches the holders' pipes, and every other waiter its predecessor's, so a crash wakes only the
+/// next waiter. Dead waiters are skipped. Arrivals, timeouts and hand-overs take constant time. Each write stays within
+/// one page and leaves the file valid, and checksums detect damage.
+///
 /// ## Guarantees and limits
 ///
 /// - The end of a process (`SIGKILL`, crash) at any moment affects no claim of another process, and leaves no lock
@@ -23,7 +27,13 @@ import Synchronization
 /// - Files do not accumulate. An idle lock file is removed when the session that used it has not used it for some
 ///   seconds, or ends; the files of killed processes are removed within the hour. Only notes stay, a small file for
 ///   each name that has one. `systemd-tmpfiles` does not remove them; exclude the directory from other cleaners.
-/// - If the directory is removed and recreated, waiters queue again in the new one, and holders lose their leases.
+/// - Age-based cleaners spare held locks: live files are touched every five minutes, and the directory is locked
+///   against `systemd-tmpfiles`. That also leaves the files of an idle directory, because they have the sticky bit.
+/// - If the directory or its files are removed, a new process can get a lock that is still held. The holder notices at
+///   once with `inotify`, and otherwise within about two seconds. Its lease is then lost, with the reason `removed`.
+///   Waiters learn of it from the holder, or by themselves within five minutes, and join the queue again.
+/// - ``LockOptions/holdAtLeast`` survives the process, and a reboot if the directory does. It is measured by the boot
+///   clock; after a reboot, by the wall clock.
 /// - The directory must be on a local file system, and only its owner may be able to write to it or to move it; other
 ///   directories are refused. All its processes must run as the same user, unless it is
 ///   shared by a ``FileStoreConfiguration/group``.
