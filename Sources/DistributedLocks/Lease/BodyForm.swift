@@ -21,7 +21,7 @@ enum BodyForm: Sendable {
         case detachWithNewTTL
     }
 
-    /// The table of what bodies may not call; docs/reference/guarantees.md shows it.
+    /// The table of what bodies may not call; the article RunningABody.md of the DocC catalogue shows it.
     ///
     /// - Returns: Why the call is refused, and what to do instead; `nil` if it is allowed.
     func refusal(of call: Call) -> String? {

@@ -1,8 +1,10 @@
 /// The two locks of one name: any number hold ``read`` at the same time, or one holds ``write``.
 ///
 /// If the store is fair, the lock is fair: readers that come after a waiting writer wait for it, and the writer waits
-/// for the readers before it, so neither side starves. Holders can change their mode: see ``Lease/downgrade()`` and
-/// ``Lease/tryUpgrade()``.
+/// for the readers before it, so neither side starves. Consecutive readers are granted together.
+///
+/// Holders can change their mode: see ``Lease/downgrade()`` and ``Lease/tryUpgrade()``. The lock is never free during
+/// that change, so data read under it stays valid.
 public struct ReadWriteLock: Sendable {
     /// The read lock, shared with other readers.
     public let read: DistributedLock

@@ -1,4 +1,5 @@
 /// In JSON: `{"name": "gpu", "holders": […], "waiters": […]}`. A name that is not UTF-8 also has `nameBytes`.
+/// The keys differ from those of `dlock status --json`.
 extension LockStatus: Codable {
     private struct Fields: Codable {
         let name: String
