@@ -56,6 +56,9 @@ extension LockService {
     }
 
     /// The same as ``release(_:)``, with another limit.
+    ///
+    /// If a reply is lost, and the retry finds the lease gone, that is a success: the first attempt may have released
+    /// it. If the first attempt could not even connect, a lease that is gone has expired, and so was lost.
     package func release(_ lease: DetachedLease, _ limit: WaitLimit) async throws {
         try checkDetaching()
         try await outages.retrying(lease.name, limit) { mayBeReleased in

@@ -1,7 +1,34 @@
-/// How long each operation retries while the store is away; docs/reference/outages.md has the table.
+/// How long each operation retries while the store is away; docs/reference/outages.md has the rules for users.
 ///
 /// An operation retries for as long as its result matters. An acquire retries until its ``WaitLimit``, and a renewal
 /// until its lease ends. All other limits are here.
+///
+/// These operations retry until ``requestLimit``: `dlock renew`, `check`, `release` and `status --inside`, the start of
+/// `run --lease`, and `release --force` with `--owner` or `--token`; in Swift, `renew`, `remainingTime`, `attach` and
+/// `detach`. A `release --force` that fails for one name still releases the other names.
+///
+/// These operations have limits of their own:
+///
+/// - `lease.release()` and the end of `withLock` return after `releaseTimeout`, with `.pending` and a warning. They
+///   retry in the background for twice the lease, or until the session ends.
+/// - The withdrawal of a failed acquire does the same, but returns after `cleanupTimeout`, with the acquire's error.
+/// - The guard of a killed `dlock` retries its release for `--ttl`, or the session timeout. The lock then expires.
+/// - The release of a detached lease in Swift retries for `releaseTimeout`, and then throws `unreachable`.
+/// - The renewal after a step under a detached lease retries for 2 s after `run --lease`, and for `releaseTimeout`
+///   after `withLease`. It then warns, and the lease counts from its last renewal.
+/// - Storing a sequence number retries for `connect-wait`, while the lease lasts, and waits up to 2 minutes for each
+///   turn behind other writers. `dlock` then exits with 69 or 80, and the command does not run.
+///
+/// If a lease ends before the store is back, the result depends on what its holder was doing:
+///
+/// - A renewal: 80 or `lost`, with the last error.
+/// - The release at the end of `dlock run` or `dlock lead`: the command's exit code, and a message that the lock may
+///   stay locked.
+/// - Reading and marking a slot before a job: 69, and the job does not run.
+/// - Recording the end of an at-most-once job: the job's result or exit code, and a warning.
+/// - Marking the slot after an at-least-once job: 69 or ``OnceMarkError``.
+///
+/// Closing the service ends all retries. While a body keeps the store open, those of releases and renewals continue.
 package struct OutagePolicy: Sendable {
     private let store: any LockStore
     private let servers: (any Reconnecting)?
@@ -67,6 +94,10 @@ package struct OutagePolicy: Sendable {
     package static let anyName = "dlock"
 
     /// Whether an error passes by itself. Any other error is a refusal, and is reported without waiting.
+    ///
+    /// Two refusals are in between, and their stores decide. If Redis refuses writes because of
+    /// `min-replicas-to-write`, a new acquire retries only if it has a timeout. The client for Kubernetes retries 401
+    /// and 403 for a while.
     func isOutage(_ error: LockError) -> Bool {
         switch error {
         case .unreachable: true
@@ -88,6 +119,10 @@ package struct OutagePolicy: Sendable {
     }
 
     /// Sends an idempotent request once, unless a slow DNS lookup keeps it from its server: that is no outage.
+    ///
+    /// The request then retries for 15 s in all, or for a shorter `connect-wait`. If the user has set `timeout` or
+    /// `connect-timeout`, the shorter one is its limit instead. The limits of releases do not grow, so the doctor
+    /// reports such a store as unfit.
     func outlastingSlowLookup<Value>(_ name: LockName, _ request: () async throws -> Value) async throws -> Value {
         guard let servers else { return try await request() }
         let start = store.clock.now

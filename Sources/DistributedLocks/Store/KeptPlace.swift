@@ -8,6 +8,18 @@ import Synchronization
 /// use this class: there a place is the server's time of arrival.
 ///
 /// The object also detects outages by late replies, so that the waiter can pause for the others (``OutagePause``).
+///
+/// The first waiter of a pool holds its place by a lease of at most 15 s. The others pause for it only if the outage
+/// has delayed one of their own heartbeats. So the order in a pool has these limits:
+///
+/// - The second waiter can pass the first if only the first was cut off, or if the second has missed no heartbeat.
+/// - If waiters have different lists of resources, a later waiter can take a resource that an earlier one wants, while
+///   the earlier waiter is not back yet.
+/// - A waiter that is removed by force queues at the end. But its lease can end before it learns of the removal, for
+///   example while its process is stopped. It then returns behind the waiter that is first by then.
+/// - Slow writes on Kubernetes, or parking on PostgreSQL, can look like an outage. A hand-over is then late by one
+///   pause.
+/// - On ZooKeeper, a waiter whose session has ended queues again at the end.
 package final class KeptPlace: Sendable {
     private struct State {
         /// The place, as the server has reported it.

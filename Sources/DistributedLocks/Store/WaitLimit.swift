@@ -1,4 +1,8 @@
 /// How long a request may wait for its turn.
+///
+/// The wait includes connecting. Some steps are outside it, and have limits of their own. A job that runs once reads
+/// its slot, and waits for its period, before its wait begins. After the wait, a client stores its sequence number, and
+/// a group that has failed releases the locks that it got.
 public enum WaitLimit: Hashable, Sendable {
     /// Not at all: answer at once.
     case none

@@ -4,6 +4,9 @@ public enum LockError: Error, Hashable, Sendable {
     /// Another client holds the lock, and the request does not wait.
     case busy(LockName, Contention)
     /// Another client still held the lock after the request had waited for `after`.
+    ///
+    /// If a client makes thousands of requests at once, and the server keeps answering, a wait can also expire while
+    /// its request is still in the client's queue. The error then names no holder, and the lock may be free.
     case timedOut(LockName, after: Duration, Contention)
     /// The lease was lost while it was held.
     case lost(LockName, LossReason)

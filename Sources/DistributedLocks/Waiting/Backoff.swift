@@ -1,5 +1,7 @@
 /// How long to wait before the next attempt: a random time between zero and a limit that doubles each time ("full
 /// jitter", https://aws.amazon.com/blogs/architecture/exponential-backoff-and-jitter/).
+///
+/// Stores pause for longer than this after a rejected login, and on a full PostgreSQL server.
 package struct Backoff: Sendable {
     private static let first = Duration.milliseconds(50)
     private static let longest = Duration.seconds(1)
