@@ -2,6 +2,9 @@ import Logging
 
 // An "enclosing" `dlock` is one whose command has started this process, as in `dlock run report -- ./program`. It keeps
 // its lock until that command ends, so the program can never get the same lock.
+//
+// The library warns, once in a process, of a request that waits without a timeout and of a job that is skipped. A
+// request that gives up reports only its timeout. The enclosing locks are known only through `DLOCK_HELD`.
 
 extension LockService {
     /// Gives a warning, unless this process has had one of its kind.
