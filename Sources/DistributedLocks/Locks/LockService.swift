@@ -116,7 +116,7 @@ public final class LockService: Sendable {
     /// Ends the service. Held leases are lost (``LossReason/closed``), which cancels their bodies, except those in the
     /// caller's task. Waits and later requests for locks end with ``LockError/closed(store:)``. Waits for the bodies
     /// and the store, for up to ``LockConfiguration/cleanupTimeout`` and a second; for a DNS lookup under way, one more
-    /// second.
+    /// second. It takes longer in a Redis failover.
     ///
     /// The lock of a body is released only when that body has returned, and is renewed until then. If that takes longer
     /// than this call, or if the body is the caller, the store stays open; the call that ran the last body closes it.
