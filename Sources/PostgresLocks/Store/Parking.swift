@@ -7,6 +7,14 @@ import Synchronization
 /// The server keeps the places of parked waiters, and a grant waits for their return. A timer reconnects when the first
 /// turn is expected, and any request reconnects at once. A store that holds a lock does not park, and the connection is
 /// closed only after the server has agreed to keep every waiter.
+///
+/// Parking does not always keep a server from filling:
+///
+/// - Each new process needs a connection for a moment to join the queue. On a full server, holders retry sooner than
+///   others.
+/// - A store stays connected while it holds, watches, has many waiters, or has recently released a lock. So does a
+///   `dlock` on a terminal.
+/// - A client that has sent a fixed password in clear text stays connected too; see `canPark`.
 final class Parking: Sendable {
     private struct State {
         /// Whether an attempt to park is under way.
