@@ -12,6 +12,9 @@ struct LoginRetryRule {
     ///
     /// The pause can begin when a renewal is due, and the command is stopped before its lease ends. A test derives
     /// this value from those constants, which belong to other modules.
+    ///
+    /// A lease of 30 s is just too short. Its renewal is due at 10 s. If PostgreSQL restarts then, PgBouncer waits
+    /// until 25 s, and that is when `dlock` stops the command.
     static let shortestSafeLease = Duration.seconds(35)
 
     private static let check = Finding.Check(

@@ -7,6 +7,10 @@ import Synchronization
 /// The server keeps such a client's messages (a waiter's turn, a forced release, a change of a watched lock) in the
 /// table `mail`. One request fetches them for all claims, and the session handles them like notifications. At most one
 /// poll is in flight, and polling stops when nothing in the store expects a message.
+///
+/// The first waiter polls every 50 ms, and those further back less often. If a queue suddenly moves fast after a long
+/// standstill, serving all its waiters can therefore take 10 s longer. Crashed waiters can delay the queue by up to
+/// 15 s.
 final class MailPoller: Sendable {
     private struct State {
         var timer: (ticket: Timers.Ticket, due: LeaseClock.Instant)?
