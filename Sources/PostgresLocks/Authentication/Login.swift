@@ -156,6 +156,9 @@ struct Login: Sendable {
         throw ConnectionFailure(.denied, "it asks for a password; use PGPASSWORD, ~/.pgpass or password-file")
     }
 
+    /// Refuses a database that only speaks PostgreSQL's protocol. CockroachDB lacks the advisory locks of sessions
+    /// (https://github.com/cockroachdb/cockroach/issues/13546). YugabyteDB lacks `ctid`, and its "read committed" can
+    /// mean snapshot isolation.
     private static func otherDatabase(_ name: String) -> ConnectionFailure {
         ConnectionFailure(.failed, "it is \(name), which lacks features that the locks need; use PostgreSQL itself")
     }

@@ -12,6 +12,18 @@ extension PostgresConfiguration {
     /// The notations `host=db1 dbname=shop`, `jdbc:postgresql://` and `postgresql+driver://` are accepted too.
     ///
     /// As in libpq, the `PG*` variables, `~/.pgpass` and `~/.postgresql` fill in what the URL leaves out.
+    /// Without `HOME`, `~` is the home folder in the user database. Some details differ from libpq:
+    ///
+    /// - A URL that repeats an `ssl…` option or `channel_binding` is refused. Of libpq's other options the last value
+    ///   counts.
+    /// - A `.pgpass` that others can read is an error, not a warning. So is a missing `sslrootcert`.
+    /// - Passwords are not normalized (SASLprep). That matters only for those that are not in Unicode form NFKC, or
+    ///   have invisible characters. Give such a password in its normalized form: `m2` for `m²`.
+    /// - An `@` after the host is written `%40`. Empty values are refused. The keyword form needs `host` or `dbname`.
+    /// - A file `~/.postgresql/root.crl` beside a root certificate is refused, unless the option `ca` names that
+    ///   certificate.
+    /// - `default_transaction_read_only=on` in `PGOPTIONS` is ignored. So is `PGSERVICE`, if the URL has a user, host,
+    ///   port, database, and an `sslmode` that verifies or is `disable`.
     ///
     /// - Throws: `LockError.invalid`, which never contains the password.
     public init(url: String) throws(LockError) {
