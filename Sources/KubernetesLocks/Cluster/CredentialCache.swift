@@ -5,7 +5,8 @@ import Synchronization
 /// Caches the credentials for the API server, and reloads them so that they can be rotated while locks are held.
 ///
 /// Files are reread every minute and after a failed connection. A credential plugin is rerun in the background before
-/// its credentials expire. Only one load runs at a time, and a failed one leaves the last credentials in use.
+/// its credentials expire, and the CA is then reread with it. A 401 renews the credentials at once. Only one load runs
+/// at a time, and a failed one leaves the last credentials in use.
 final class CredentialCache: Sendable {
     private typealias Load = Latch<Result<Credentials, LockError>>
 

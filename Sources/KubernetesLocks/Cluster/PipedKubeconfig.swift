@@ -8,7 +8,7 @@ import SystemCLibrary
 #endif
 
 /// The contents of a kubeconfig that can be read only once: a pipe, as in `KUBECONFIG=<(…)`, or a device such as
-/// `/dev/null`.
+/// `/dev/null`. So a second store, `dlock bench`, a nested `dlock` and the guard process cannot use it.
 ///
 /// The contents are read into memory, within limits of size and time. They may have secrets, so a copy for `kubectl` is
 /// readable only by this user.

@@ -12,6 +12,8 @@ import SystemCLibrary
 ///
 /// A program that exceeds the timeout or prints too much is killed with all its descendants. No error quotes the
 /// output, which may have secrets.
+///
+/// The timeout is 30 s, whatever the caller's own wait is.
 struct Subprocess: Sendable {
     /// What error messages call the program.
     let title: String

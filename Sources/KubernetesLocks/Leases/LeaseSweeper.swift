@@ -63,7 +63,8 @@ final class LeaseSweeper: Sendable {
         }
     }
 
-    /// Sweeps one group, or all for `nil`. The numbers of pages and of deletions are limited.
+    /// Sweeps one group, or all for `nil`. The numbers of pages and of deletions are limited, so sweeps examine at most
+    /// about 4,000 Leases, including those that they cannot delete.
     func sweep(group: UInt64?) async throws(APIFailure) {
         var query = ["labelSelector": LeaseObject.createdLabel + (group.map { "=\($0)" } ?? "")]
         var budget = Self.maximumDeletions

@@ -5,6 +5,11 @@ import NetworkSupport
 ///
 /// As in client-go, an entry is compared with the host as it is written, without a DNS lookup. So an address never
 /// matches a name.
+///
+/// - `example.org` matches that name and its subdomains; `.example.org` and `*.example.org` only its subdomains.
+/// - `10.96.0.1`, `10.96.0.0/12` and `fd00::/8` match that address or network.
+/// - `example.org:6443` and `[fd00::1]:6443` match only that port.
+/// - `*` matches everything.
 enum NoProxyRule {
     case everything
     case network([UInt8], prefixLength: Int)

@@ -6,7 +6,7 @@ import NetworkSupport
 /// TLS with the server.
 ///
 /// Its endpoints have the addresses of the proxy, but the name of the server, for which the certificate is verified.
-/// Each failure names the proxy.
+/// The proxy resolves that name. Each failure names the proxy.
 struct ProxyDialer: Dialer {
     private let proxy: Proxy
     private let server: HostAddress
