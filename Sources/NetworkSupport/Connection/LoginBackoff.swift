@@ -4,6 +4,9 @@ import DistributedLocks
 ///
 /// Providers block a client after a few rejected logins, and with it the application: Supavisor after 10 in 150 s.
 /// The first retries are spread over a default lease, so that a repair on the server can still save it.
+///
+/// A rejected token of a password closure gets the same backoff, even if the closure has a new one. Once such a login
+/// has worked, waits end with `denied` only at the third rejection in a row.
 struct LoginBackoff: Sendable {
     private static let firstPauses = [0, 2, 4, 4, 4, 4, 4]
     private static let quickRetries = 2

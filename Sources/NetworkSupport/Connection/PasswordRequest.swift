@@ -4,6 +4,9 @@ import NIOCore
 /// One call of a password closure, with its timeout. Lives on one event loop.
 ///
 /// Nothing waits for a closure that ignores its cancellation; its result is dropped.
+///
+/// An open connection never logs in again. If the server closes it when a token expires, the store reconnects with a
+/// new one. If a Redis URL has several hosts, one token is used for all of them, to check that they belong together.
 final class PasswordRequest {
     typealias Outcome = Result<Password, ConnectionFailure>
 
