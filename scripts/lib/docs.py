@@ -1,4 +1,5 @@
-"""Checks the Markdown pages: their links lead somewhere, the index lists them, and error texts that they quote exist.
+"""Checks that links lead somewhere: those of the pages, and paths in messages, help, comments and READMEs.
+Also checks that the error texts in the page on troubleshooting exist.
 
 Prints each fault, and exits with 1 if there is one.
 """
@@ -7,10 +8,18 @@ import os
 import re
 import subprocess
 import sys
+from collections import Counter
 
-INDEX = "docs/README.md"
-# Copies of former versions name the pages of their time.
-FROZEN = ("Tests/Portable/PromiseTests/", "Tests/StoredData/")
+# Copies of former versions name the pages of their time, and the test of this script names pages that do not exist.
+UNCHECKED = ("Tests/Portable/PromiseTests", "Tests/StoredData", "*/Promises/*", "scripts/lib/site/site_test.py")
+
+LINK = re.compile(r"\]\(([^)\s]+)\)|^\[[^]]+\]: (\S+)$", re.MULTILINE)
+# Outside the pages, a link is a path from the root of the repository, perhaps with an anchor.
+PATH = re.compile(
+    r"(?<![\w/.-])(?<!\]\()"
+    r"(?:(?:docs|Examples)/[\w/.-]+\.\w+|(?:Benchmarks|Clients|Tests)/[\w/-]+\.md|(?:CHANGELOG|CONTRIBUTING|SECURITY)\.md)"
+    r"(?:#[\w-]+)?"
+)
 
 
 def tracked(*patterns: str) -> list[str]:
@@ -25,23 +34,48 @@ def read(path: str) -> str:
 
 
 def anchors(page: str) -> set[str]:
-    """The names that links can give to the headings of a page."""
-    headings = re.findall(r"^#+ (.+)$", page, re.MULTILINE)
-    return {re.sub(r"[^\w\- ]", "", heading.strip().lower()).replace(" ", "-") for heading in headings}
+    """The names that links can give to the headings of a page. A repeated heading gets a number."""
+    prose = re.sub(r"^(`{3,}).*?^\1$", "", page, flags=re.MULTILINE | re.DOTALL)
+    headings = re.findall(r"^#+ (.+)$", prose, re.MULTILINE)
+    names = Counter(re.sub(r"[^\w\- ]", "", heading.strip().lower()).replace(" ", "-") for heading in headings)
+    return {f"{name}-{number}" if number else name for name, count in names.items() for number in range(count)}
+
+
+def missing(target: str, anchor: str, pages: dict[str, str]) -> str | None:
+    """What a link lacks: its "file", its "heading", or nothing."""
+    if not os.path.exists(target):
+        return "file"
+    if anchor and anchor not in anchors(pages.get(target, "")):
+        return "heading"
+    return None
 
 
 def broken_links(pages: dict[str, str]) -> list[str]:
     faults = []
     for path, text in pages.items():
-        for link in re.findall(r"\]\(([^)\s]+)\)", text):
+        for match in LINK.finditer(text):
+            link = match[1] or match[2]
             if link.startswith("https://"):
                 continue
             file, _, anchor = link.partition("#")
             target = os.path.normpath(os.path.join(os.path.dirname(path), file)) if file else path
-            if not os.path.exists(target):
-                faults.append(f"{path}: no file {link}")
-            elif anchor and anchor not in anchors(pages.get(target, "")):
-                faults.append(f"{path}: no heading {link}")
+            if part := missing(target, anchor, pages):
+                faults.append(f"{path}: no {part} {link}")
+    return faults
+
+
+def broken_paths(pages: dict[str, str]) -> list[str]:
+    """Searches every text file: the sources in all languages, the manual page, DocC, the examples and the READMEs."""
+    command = ["git", "grep", "--untracked", "-I", "-z", "--no-line-number", "-E", r"(docs|Examples)/|\.md", "--"]
+    output = subprocess.run(command + [f":!{path}" for path in UNCHECKED], check=True, capture_output=True).stdout
+    faults = []
+    for row in output.decode(errors="replace").split("\n"):
+        path, _, line = row.partition("\0")
+        # The manual page escapes its hyphens.
+        for link in PATH.findall(line.replace("\\-", "-")):
+            target, _, anchor = link.partition("#")
+            if part := missing(target, anchor, pages):
+                faults.append(f"{path}: no {part} {link}")
     return faults
 
 
@@ -52,21 +86,9 @@ def unknown_errors(page: str) -> list[str]:
     return [f"docs/operating/troubleshooting.md: no error says \"{text}\"" for text in quoted if text not in sources]
 
 
-def broken_paths() -> list[str]:
-    """Pages that are named without a link: in messages, comments, DocC and the manual page."""
-    files = [path for path in tracked("*.swift", "*.md", "*.in", "*.py", "scripts", "Examples") if not path.startswith(FROZEN)]
-    named = [(path, page) for path in files for page in re.findall(r"(?<![\w/-])docs/[\w/-]+\.md", read(path))]
-    return [f"{path}: no page {page}" for path, page in named if not os.path.exists(page)]
-
-
-def unlisted_pages(pages: dict[str, str]) -> list[str]:
-    manual = [path.removeprefix("docs/") for path in pages if path.startswith("docs/") and path != INDEX]
-    return [f"{INDEX}: no link to {page}" for page in manual if f"]({page})" not in pages[INDEX]]
-
-
 def main() -> int:
     pages = {path: read(path) for path in tracked("*.md") if ".docc/" not in path}
-    faults = broken_links(pages) + broken_paths() + unlisted_pages(pages)
+    faults = broken_links(pages) + broken_paths(pages)
     faults += unknown_errors(pages["docs/operating/troubleshooting.md"])
     for fault in faults:
         print(fault)

@@ -17,6 +17,8 @@ TABS_START = "<!-- tabs -->"
 TABS_END = "<!-- end tabs -->"
 LISTS = ("bullet_list", "ordered_list")
 COLUMN_RULES = {"text-align:left": ":--", "text-align:center": ":-:", "text-align:right": "--:"}
+# In characters: the width of a phone, that of a column of wrapped text, and the space between two columns.
+PHONE_WIDTH, TEXT_COLUMN_WIDTH, COLUMN_GAP = 52, 18, 3
 INLINE_SYNTAX = re.compile(r"\\.|(?P<ticks>`+).+?(?<!`)(?P=ticks)(?!`)|\]\((?P<link>[^)\s]+)\)|(?P<special>[|{])")
 
 
@@ -125,6 +127,9 @@ class Writer:
     def table(self, node: Node) -> str:
         rows = [row for part in node.children for row in part.children]
         cells = [[self.inline(cell) for cell in row.children] for row in rows]
+        if not fits_phone(rows):
+            labels = [plain_text(cell).replace('"', "'") for cell in rows[0].children]
+            cells[1:] = [[labelled(cell, label) for cell, label in zip(row, labels)] for row in cells[1:]]
         rules = [COLUMN_RULES.get(str(cell.attrs.get("style")), "---") for cell in rows[0].children]
         cells.insert(1, rules)
         return "\n".join(f"| {' | '.join(row)} |" for row in cells)
@@ -136,6 +141,17 @@ class Writer:
             marker = "===" if written else "===!"
             written.append(f'{marker} "{language}"\n\n{indent(self.blocks(nodes))}')
         return "\n\n".join(written)
+
+
+def fits_phone(rows: list[Node]) -> bool:
+    columns = zip(*(row.children for row in rows))
+    widths = [max(len(plain_text(cell)) for cell in column) for column in columns]
+    return sum(min(width, TEXT_COLUMN_WIDTH) + COLUMN_GAP for width in widths) <= PHONE_WIDTH
+
+
+def labelled(cell: str, label: str) -> str:
+    """On a phone, site.css shows such cells one below the other, each after the title of its column."""
+    return f'{cell} {{ data-label="{label}" }}' if cell and label else cell
 
 
 def indent(text: str) -> str:

@@ -1,13 +1,14 @@
-"""Derives the site's navigation from the index of the manual.
+"""Derives the site's navigation from an index of the manual.
 
-Each `##` heading is a section. The first link to a whole page gives that page its place and its title. A table row that
-starts with a link and has further ones is a group.
+Each `##` heading is a section. The first link to a whole page gives that page its place and its title.
 """
 
 import posixpath
+from collections import Counter
 
 from conversion import parse, plain_text
 from markdown_it.tree import SyntaxTreeNode as Node
+from references import REFERENCES
 
 Entry = dict[str, "str | list[Entry]"]
 """One title, with its page or the entries below it."""
@@ -19,33 +20,20 @@ class Navigation:
         self.pages: set[str] = set()
         self.sections: dict[str, list[Entry]] = {}
         section = None
-        for block in parse(index_text).children:
-            if block.type == "heading" and block.tag == "h2":
-                section = self.sections.setdefault(plain_text(block), [])
-            elif section is not None:
-                section.extend(self.entries(block))
-
-    def entries(self, node: Node) -> list[Entry]:
-        if node.type == "link":
-            return self.link_entries(node)
-        entries = [entry for child in node.children for entry in self.entries(child)]
-        if len(entries) < 2 or not is_row_of_link(node):
-            return entries
-        [(title, page)] = entries[0].items()
-        return [{title: [{"Overview": page}, *entries[1:]]}]
+        for node in parse(index_text).walk():
+            if node.type == "heading" and node.tag == "h2":
+                section = self.sections.setdefault(plain_text(node), [])
+            elif node.type == "link" and section is not None:
+                section.extend(self.link_entries(node))
 
     def link_entries(self, link: Node) -> list[Entry]:
         target = str(link.attrs["href"])
-        page = posixpath.normpath(posixpath.join(self.folder, target))
-        if "://" in target or not target.endswith(".md") or page in self.pages:
+        path = posixpath.normpath(posixpath.join(self.folder, target))
+        page = REFERENCES[path].page if path in REFERENCES else path
+        if "://" in target or not page.endswith(".md") or page in self.pages:
             return []
         self.pages.add(page)
         return [{title_of(link): page}]
-
-
-def is_row_of_link(node: Node) -> bool:
-    """Whether this is a table row whose first cell starts with a link."""
-    return node.type == "tr" and node.children[0].children[0].content.startswith("[")
 
 
 def title_of(link: Node) -> str:
@@ -53,3 +41,12 @@ def title_of(link: Node) -> str:
     if link.children[0].type == "code_inline":
         return text
     return text[0].upper() + text[1:]
+
+
+def page_titles(entries: list[Entry]) -> list[str]:
+    items = [item for entry in entries for item in entry.items()]
+    return [found for title, target in items for found in ([title] if isinstance(target, str) else page_titles(target))]
+
+
+def repeated_titles(entries: list[Entry]) -> list[str]:
+    return [title for title, count in Counter(page_titles(entries)).items() if count > 1]

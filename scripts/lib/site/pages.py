@@ -10,7 +10,7 @@ from functools import partial
 from pathlib import Path, PurePosixPath
 
 from conversion import PageError, code_block, convert
-from python_reference import python_reference
+from references import REFERENCES
 
 PICTURES = (".svg", ".png")
 LANGUAGES = {".service": "ini", ".timer": "ini", ".mjs": "js", ".h": "c", ".pml": "promela", "": "text"}
@@ -20,9 +20,7 @@ LANGUAGES = {".service": "ini", ".timer": "ini", ".mjs": "js", ".h": "c", ".pml"
 NOT_SEARCHED = "search: {exclude: true}"
 FULL_WIDTH = "hide: [navigation, toc]"
 
-# In the repository, a link to an API reference leads to its source. In the site, it leads to the reference.
-PYTHON_SOURCE = "Clients/Python/distributed_locks/__init__.py"
-PYTHON_PAGE = "api/python.md"
+# In the repository, a link to the Swift reference leads to its source. In the site, it leads to the reference.
 SWIFT_SOURCE = re.compile(r"Sources/(?P<library>\w+)/(?P=library)\.docc/(?P=library)\.md")
 
 SWIFT_PLACEHOLDER = """\
@@ -30,6 +28,13 @@ SWIFT_PLACEHOLDER = """\
 
 This copy of the site was built without the Swift reference. `scripts/docs` without `--pages` includes it.
 """
+
+
+def is_searched(page: str) -> bool:
+    """Whether a page is for users. The changelog is left out, since it names every feature and describes old versions."""
+    if page.startswith("docs/"):
+        return not page.startswith("docs/internals/")
+    return page in ("README.md", "SECURITY.md") or page.startswith("Examples/")
 
 
 def front_matter(text: str, settings: tuple[str, ...]) -> str:
@@ -49,9 +54,8 @@ class Pages:
 
     def add(self, path: str) -> str:
         """Adds a file or folder of the repository, with all that it links to. Returns its path in the site."""
-        if path == PYTHON_SOURCE:
-            self.files[PYTHON_PAGE] = python_reference(self.read(path)).encode()
-            return PYTHON_PAGE
+        if path in REFERENCES:
+            return self.add_reference(path)
         if swift := SWIFT_SOURCE.fullmatch(path):
             return self.add_swift_placeholder(swift["library"])
         if path not in self.tracked:
@@ -60,8 +64,19 @@ class Pages:
             self.files[path] = (self.root / path).read_bytes()
             return path
         if path.endswith(".md"):
-            return self.add_markdown(path, self.read(path))
+            settings = [] if is_searched(path) else [NOT_SEARCHED]
+            return self.add_markdown(path, self.read(path), *settings)
         return self.add_code(path)
+
+    def add_reference(self, source: str) -> str:
+        page, generate = REFERENCES[source]
+        if page not in self.files:
+            try:
+                self.files[page] = generate(self.read(source)).encode()
+            except ValueError as error:
+                self.files[page] = b""
+                self.faults.append(f"{source}: {error}")
+        return page
 
     def add_markdown(self, page: str, text: str, *settings: str) -> str:
         if page in self.files:

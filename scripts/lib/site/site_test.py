@@ -1,28 +1,104 @@
-"""Tests how pages are prepared for the site. Run it with `scripts/docs --test`."""
+"""Tests how pages are prepared for the site, and the check of links. Run it with `scripts/docs --test`."""
 
+import subprocess
+import sys
 import tempfile
 import unittest
 from pathlib import Path
 from xml.etree import ElementTree
 
+import griffe
+from command_reference import command_reference
 from conversion import PageError, convert
+from javascript_reference import javascript_reference
 from markdown import markdown
-from navigation import Navigation
-from pages import Pages
+from navigation import Entry, Navigation, repeated_titles
+from pages import NOT_SEARCHED, Pages
+from prepare import menu
+from private_defaults import PrivateDefaults
 from python_reference import python_reference
 
 EXTENSIONS = ["attr_list", "sane_lists", "tables", "toc", "pymdownx.superfences", "pymdownx.tabbed"]
 
+MANUAL_PAGE = r""".Dd December 23, 2026
+.Sh SYNOPSIS
+.Nm dlock Cm run Oo Ar options Oc Ar name Oo Fl - Oc Ar command ...
+.Nm dlock Cm runs
+.Ss dlock run
+A lock\(aqs *name* is <b> [c](d) {e}; see \(aqdlock stores\(aq.
+.Bd -literal -offset indent -compact
+\&./a \-\- \(aq\en\(aq
+.Ed
+.Bl -tag -width Ds
+.It Fl w , Fl -wait Ar duration
+See docs/a\-b.md#c.
+.It Fl -one-of Ar a,b,...
+Hold one.
+.El
+.Ss dlock runs
+.Pp
+\-\-wait: as with dlock run.
+.Sh ENVIRONMENT
+.It Ev DLOCK_A , DLOCK_B
+For
+.Nm
+with
+.Fl -zone ,
+as in
+.Xr flock 1 .
+"""
 
-def rendered(text: str, path: str) -> list[ElementTree.Element]:
-    """Converts and renders a page as the generator does. Returns the elements at an XPath."""
-    converted = convert(text, lambda link: f"/{link}")
-    html = markdown(converted, extensions=EXTENSIONS)
+DECLARATIONS = """\
+export interface Options {
+    each?: string;
+    slot?: undefined;
+}
+export type Result = {
+    ran: true;
+};
+export class Locks {
+    /**
+     * Steps:
+     * * runs `body`
+     */
+    once(): void;
+    once(
+        options: Options,
+    ): Result;
+    readonly name: string;
+}
+export class AnError extends Error {}
+"""
+
+
+def elements(page: str, path: str) -> list[ElementTree.Element]:
+    """Renders a page as the generator does. Returns the elements at an XPath."""
+    html = markdown(page, extensions=EXTENSIONS)
     return ElementTree.fromstring(f"<page>{html}</page>").findall(path)
 
 
+def contents(page: str, path: str) -> list[str]:
+    return ["".join(element.itertext()).strip() for element in elements(page, path)]
+
+
+def attributes(page: str, path: str, name: str) -> list[str | None]:
+    return [element.get(name) for element in elements(page, path)]
+
+
+def rendered(text: str, path: str) -> list[ElementTree.Element]:
+    return elements(convert(text, lambda link: f"/{link}"), path)
+
+
 def texts(text: str, path: str) -> list[str]:
-    return ["".join(element.itertext()).strip() for element in rendered(text, path)]
+    return contents(convert(text, str), path)
+
+
+def folder_with(test: unittest.TestCase, files: dict[str, str]) -> Path:
+    root = Path(test.enterContext(tempfile.TemporaryDirectory()))
+    for path, text in files.items():
+        (root / path).parent.mkdir(parents=True, exist_ok=True)
+        (root / path).write_text(text)
+    return root
 
 
 def tabs(*blocks: str) -> str:
@@ -43,6 +119,13 @@ class ConversionTests(unittest.TestCase):
     def test_cells_keep_pipes_and_braces(self) -> None:
         page = "| a | b | c |\n|---|---|--:|\n| `x \\| y` | x \\| y | key {name} |\n"
         self.assertEqual(texts(page, ".//td"), ["x | y", "x | y", "key {name}"])
+
+    def test_only_the_cells_of_a_wide_table_have_labels(self) -> None:
+        long = "a text of several words"
+        wide = f'| a | `b` | "c" | d |\n|---|---|---|---|\n| {long} | {long} | `{long}` | |\n'
+        self.assertEqual([cell.get("data-label") for cell in rendered(wide, ".//td")], ["a", "b", "'c'", None])
+        self.assertEqual(texts(wide, ".//td"), [long, long, long, ""])
+        self.assertEqual(rendered(f"| a | b |\n|---|---|\n| {long} | {long} |\n", ".//td[@data-label]"), [])
 
     def test_headings_have_the_anchors_of_github(self) -> None:
         page = "## `--wait` & more\n## From 0.5.0\n## Limits\n## Limits\n"
@@ -81,11 +164,7 @@ class ConversionTests(unittest.TestCase):
 
 class PagesTests(unittest.TestCase):
     def collect(self, files: dict[str, str]) -> Pages:
-        root = Path(self.enterContext(tempfile.TemporaryDirectory()))
-        for path, text in files.items():
-            (root / path).parent.mkdir(parents=True, exist_ok=True)
-            (root / path).write_text(text)
-        pages = Pages(root, list(files))
+        pages = Pages(folder_with(self, files), list(files))
         pages.add("README.md")
         return pages
 
@@ -99,6 +178,84 @@ class PagesTests(unittest.TestCase):
         pages = self.collect({"README.md": "[a](missing.md) [b](b.md)", "b.md": "[back](README.md)\n\n<!-- tabs -->\n"})
         self.assertEqual(pages.faults, ["README.md: no file missing.md", "b.md:3: <!-- end tabs --> is missing"])
 
+    def test_only_pages_for_users_are_searched(self) -> None:
+        paths = ["docs/guides/a.md", "docs/internals/b.md", "CHANGELOG.md", "CONTRIBUTING.md", "Tests/README.md"]
+        pages = self.collect({"README.md": " ".join(f"[a]({path})" for path in paths)} | dict.fromkeys(paths, "# Title"))
+        searched = {path for path, text in pages.files.items() if NOT_SEARCHED.encode() not in text}
+        self.assertEqual(searched, {"README.md", "docs/guides/a.md"})
+
+    def test_a_link_to_the_source_of_a_reference_leads_to_the_reference(self) -> None:
+        sources = {"docs/man/dlock.1": MANUAL_PAGE, "Clients/JavaScript/mod.d.ts": DECLARATIONS}
+        pages = self.collect({"README.md": " ".join(f"[a]({path})" for path in sources)} | sources)
+        self.assertIn(b"[a](api/dlock.md) [a](api/javascript.md)", pages.files["README.md"])
+        self.assertEqual(set(pages.files), {"README.md", "api/dlock.md", "api/javascript.md"})
+
+    def test_what_a_reference_cannot_show_is_a_fault(self) -> None:
+        cases = [
+            ("docs/man/dlock.1", ".Sh NAME\n.Em word", "unknown macro .Em"),
+            ("docs/man/dlock.1", ".Sh NAME\na \\(em b", "unknown escape \\(em"),
+            ("Clients/JavaScript/mod.d.ts", "/** @deprecated */\nexport type A = 1;", "the comment of A has JSDoc tags"),
+        ]
+        for path, source, fault in cases:
+            with self.subTest(fault):
+                [found] = self.collect({"README.md": f"[a]({path})", path: source}).faults
+                self.assertIn(f"{path}: {fault}", found)
+
+
+class CommandReferenceTests(unittest.TestCase):
+    page = command_reference(MANUAL_PAGE)
+
+    def test_options_and_variables_have_headings_that_begin_with_their_names(self) -> None:
+        titles = ["--wait <duration>, -w dlock run", "--one-of <a,b,...> dlock run", "DLOCK_A, DLOCK_B"]
+        self.assertEqual(contents(self.page, "h3"), titles)
+        self.assertEqual(attributes(self.page, "h3", "id"), ["dlock-run--wait", "dlock-run--one-of", "DLOCK_A"])
+
+    def test_each_command_has_its_usage_and_examples(self) -> None:
+        self.assertEqual(contents(self.page, "h2"), ["dlock run", "dlock runs", "Environment"])
+        blocks = ["dlock run [<options>] <name> [--] <command> ...", "./a -- '\\n'", "dlock runs"]
+        self.assertEqual(contents(self.page, ".//pre"), blocks)
+
+    def test_help_is_not_read_as_markdown(self) -> None:
+        self.assertIn("A lock's *name* is <b> [c](d) {e}; see dlock stores.", contents(self.page, "p"))
+
+    def test_punctuation_follows_a_macro_without_a_blank(self) -> None:
+        self.assertEqual(contents(self.page, "p")[-1], "For dlock with --zone, as in flock(1).")
+
+    def test_pages_and_shared_options_are_links(self) -> None:
+        self.assertEqual(attributes(self.page, ".//a", "href")[1:], ["../docs/a-b.md#c", "#dlock-run--wait"])
+
+
+class JavaScriptReferenceTests(unittest.TestCase):
+    page = javascript_reference(DECLARATIONS)
+
+    def test_each_name_has_one_heading_and_the_main_class_is_first(self) -> None:
+        self.assertEqual(attributes(self.page, "h2", "id"), ["Locks", "Options", "Result", "AnError"])
+        self.assertEqual(attributes(self.page, "h3", "id"), ["Locks.once", "Locks.name", "Options.each"])
+
+    def test_signatures_are_those_of_the_source(self) -> None:
+        signatures = [
+            "class Locks",
+            "once(): void;\nonce(\n    options: Options,\n): Result;",
+            "readonly name: string;",
+            "interface Options",
+            "each?: string;",
+            "type Result = {\n    ran: true;\n};",
+            "class AnError extends Error",
+        ]
+        self.assertEqual(contents(self.page, ".//pre"), signatures)
+
+    def test_comments_are_markdown_and_types_are_links(self) -> None:
+        self.assertEqual(contents(self.page, "ul/li/code"), ["body"])
+        self.assertEqual(attributes(self.page, ".//a", "href")[1:], ["#Options", "#Result"])
+
+
+class PythonReferenceTests(unittest.TestCase):
+    def test_a_private_default_is_hidden(self) -> None:
+        source = "def f(a, b=_OMITTED, c='_', d=None): ..."
+        with griffe.temporary_visited_module(source, extensions=griffe.Extensions(PrivateDefaults())) as module:
+            defaults = [parameter.default for parameter in module["f"].parameters]
+        self.assertEqual(defaults, [None, "...", "'_'", "None"])
+
     def test_the_python_reference_has_each_exported_name(self) -> None:
         page = python_reference('__all__ = ["AnError", "Locks", "Other"]')
         names = [line.removeprefix("::: distributed_locks.") for line in page.splitlines() if line.startswith(":::")]
@@ -106,16 +263,69 @@ class PagesTests(unittest.TestCase):
 
 
 class NavigationTests(unittest.TestCase):
-    def test_the_index_gives_sections_titles_and_groups(self) -> None:
+    def test_the_index_gives_sections_and_titles(self) -> None:
         index = (
             "[Ignored](b.md)\n## Start\n* [first](a.md), [a part](b.md#part), [`dlock`](c.md), [again](a.md)\n"
-            "## Stores\n| store | more |\n|---|---|\n| [Redis](b.md) | [failures](d.md) |\n"
+            "## More\n| page | more |\n|---|---|\n| [Redis](b.md) | [command](man/dlock.1), [code](a.py) |\n"
         )
         expected = {
-            "Start": [{"First": "m/a.md"}, {"dlock": "m/c.md"}],
-            "Stores": [{"Redis": [{"Overview": "m/b.md"}, {"Failures": "m/d.md"}]}],
+            "Start": [{"First": "docs/a.md"}, {"dlock": "docs/c.md"}],
+            "More": [{"Redis": "docs/b.md"}, {"Command": "api/dlock.md"}],
         }
-        self.assertEqual(Navigation("m/README.md", index).sections, expected)
+        self.assertEqual(Navigation("docs/README.md", index).sections, expected)
+
+    def test_the_index_of_the_internals_fills_their_tab(self) -> None:
+        manual = Navigation("docs/README.md", "## Internals\n[Index](internals/README.md)")
+        internals = Navigation("docs/internals/README.md", "## Design\n[A](a.md)")
+        expected = [{"Index": "docs/internals/README.md"}, {"Design": [{"A": "docs/internals/a.md"}]}]
+        self.assertEqual(menu(manual, internals)[-1], {"Internals": expected})
+
+    def test_repeated_titles_are_found_at_any_depth(self) -> None:
+        entries: list[Entry] = [{"A": "a.md"}, {"B": [{"B": "b.md"}, {"C": [{"A": "c.md"}]}]}]
+        self.assertEqual(repeated_titles(entries), ["A"])
+
+
+class LinkCheckTests(unittest.TestCase):
+    """Runs scripts/lib/docs.py in a small repository."""
+
+    def faults(self, files: dict[str, str]) -> list[str]:
+        pages = {"docs/a-b.md": "# A\n```sh\n# comment\n```\n## A\n", "docs/operating/troubleshooting.md": "", "SECURITY.md": ""}
+        root = folder_with(self, pages | files)
+        subprocess.run(["git", "init", "--quiet"], cwd=root, check=True)
+        script = Path(__file__).resolve().parents[1] / "docs.py"
+        result = subprocess.run([sys.executable, script], cwd=root, check=False, capture_output=True, text=True)
+        self.assertEqual((result.returncode, result.stderr), (1 if result.stdout else 0, ""))
+        return result.stdout.splitlines()
+
+    def test_good_links_pass(self) -> None:
+        files = {
+            "Sources/A.swift": '"See docs/a-b.md#a-1." // https://example.org/docs/other.md',
+            "docs/man/dlock.1": r"docs/a\-b.md#a",
+            "README.md": "[a](docs/a-b.md#a)\n\n[b]: docs/a-b.md\n",
+            "Tests/StoredData/old.txt": "docs/gone.md",
+        }
+        self.assertEqual(self.faults(files), [])
+
+    def test_broken_links_are_found_in_every_kind_of_file(self) -> None:
+        files = {
+            "Clients/JavaScript/src/a.js": "throw Error('see docs/gone.md');",
+            "Clients/Python/README.md": "`docs/a-b.md#comment`, `Examples/gone.py`",
+            "Clients/Python/a.py": '"""See SECURITY.md#gone."""',
+            "README.md": "[a](docs/gone.md)\n\n[b]: gone.md\n",
+            "Sources/A.swift": '"See docs/a-b.md#a-2."',
+            "docs/man/dlock.1": r"docs/a\-c.md",
+        }
+        expected = [
+            "Clients/JavaScript/src/a.js: no file docs/gone.md",
+            "Clients/Python/README.md: no heading docs/a-b.md#comment",
+            "Clients/Python/README.md: no file Examples/gone.py",
+            "Clients/Python/a.py: no heading SECURITY.md#gone",
+            "README.md: no file docs/gone.md",
+            "README.md: no file gone.md",
+            "Sources/A.swift: no heading docs/a-b.md#a-2",
+            "docs/man/dlock.1: no file docs/a-c.md",
+        ]
+        self.assertCountEqual(self.faults(files), expected)
 
 
 if __name__ == "__main__":

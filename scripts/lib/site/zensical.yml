@@ -38,7 +38,9 @@ markdown_extensions:
   - pymdownx.tabbed: {alternate_style: true}
 
 plugins:
-  - search
+  - search:
+      # As the default, but the two hyphens of an option count as a word. So `--wait` finds the option before "waiting".
+      separator: '[\s_,:!=\[\]()\\"`/]+|\.(?!\d)|(?<=\w)-|(?<=--)'
   - mkdocstrings:
       handlers:
         python:
@@ -47,6 +49,7 @@ plugins:
             # The docstrings describe the keys of `**options` as parameters.
             docstring_options: {warn_unknown_params: false, warn_missing_types: false}
             docstring_section_style: list
+            extensions: [../../scripts/lib/site/private_defaults.py]
             filters: ["!^_"]
             members_order: source
             separate_signature: true
