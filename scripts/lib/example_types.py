@@ -23,7 +23,7 @@ locks = Locks()
 """
 # Unlike mypy, Deno cannot allow all unknown names. Add here those that a new example leaves to the reader.
 READERS_NAMES = """
-    copy db deposit logger markPaid markShipped rows runScheduler sendInvoices sendReport signal sleep writeRow zone
+    assert copy db deposit lockTest logger markPaid markShipped rows runScheduler sendInvoices sendReport signal sleep writeRow zone
 """
 JAVASCRIPT_GLOBALS = """
 declare const Locks: typeof import("swift-distributed-locks").Locks;
