@@ -8,6 +8,8 @@
 # sentinels if it differs. Put other options, such as those for TLS, into `server_options` and `sentinel_options`.
 # shellcheck disable=SC2317 # `ask` and `within` call functions by name.
 
+# The script acts only on the servers, so it protects clients of every version.
+
 # There is no `set -e`, since no error may end the script while the primary is paused.
 set -u
 
@@ -188,7 +190,9 @@ demote_old_primary() {
     return 1
 }
 
-# The old primary may take writes only as a replica, which refuses them, or as the only primary.
+# The old primary may take writes only as a replica, which refuses them, or as the only primary. If a promotion stalls
+# for longer than `down-after-milliseconds`, the sentinels take the paused primary for dead; this then waits for their
+# failover.
 end_pause() {
     if has_new_primary; then
         demote_old_primary || return 1
@@ -211,7 +215,8 @@ finish() {
     exit 0
 }
 
-# 0. Check all sentinels, and that all replicas are connected, while the primary still takes writes.
+# 0. Check all sentinels, and that all replicas are connected, while the primary still takes writes. That can take 10 s
+# after another failover.
 trap 'refuse "Interrupted."' HUP INT TERM
 if ! ask sentinel "$first_sentinel" SENTINEL MASTER "$name"; then
     # The sentinels may share the password of the servers.
