@@ -13,6 +13,9 @@ import Synchronization
 /// ``advance(by:)`` is the way to let time pass: it goes from one sleeper's deadline to the next, and lets all work
 /// that is due run before it continues. ``jump(by:)`` moves the time in one step, as for a process that was stopped:
 /// leases that were not renewed meanwhile are lost.
+///
+/// `LockService.close()` waits up to a second on this clock for bodies that have not returned. End them first, or
+/// advance the clock.
 public final class ManualClock: Clock, Sendable {
     /// A point in the clock's time, counted from its creation.
     public typealias Instant = LeaseClock.Instant
@@ -96,10 +99,13 @@ public final class ManualClock: Clock, Sendable {
     }
 
     /// The date and time, which move with this clock. A `MemoryStore` on ``leaseClock`` takes the periods of `once`
-    /// from it.
+    /// from it, and the times in a status and a history.
     public var wallClock: WallClock { leaseClock.wallClock }
 
     /// How many tasks sleep now.
+    ///
+    /// An idle `PeriodicJobService` is one sleeper, so advancing by a month takes one step. While it waits for the lock
+    /// or its body, it has one more timer, for the end of the period.
     public var sleeperCount: Int { state.withLock { $0.sleepers.count } }
 
     /// When the first sleeper wants to wake; `nil` without sleepers.
