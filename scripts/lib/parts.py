@@ -36,7 +36,7 @@ class Part:
     only_computes: bool = False
     """Whether no real time counts in it. It then runs beside the other parts, at a lower priority."""
     is_light: bool = False
-    """Whether it mostly waits, and uses at most a third of a core. One of these runs beside the other parts."""
+    """Whether it mostly waits, and uses about a third of a core. One of these runs beside the other parts."""
     has_one_thread: bool = False
     """Whether it runs as under `swift test`: on one thread, as a manual clock needs it (Tests/Support/COneThread)."""
     repeats: bool = False
@@ -71,9 +71,7 @@ PARTS = [
     Part("model", command=("scripts/model",), only_computes=True),
     Part("command", integration("DLockProcessTests")),
     Part("faults", integration("AllStoresTests/Faults"), width=6),
-    Part("redis", integration("RedisServerTests"), width=4),
     Part("clients", integration("AllStoresTests/Clients"), width=6),
-    Part("zookeeper", integration("ZooKeeperServerTests"), width=5),
     Part("portable", ("Portable",), is_quick=True, has_one_thread=True),
     Part("chaos", integration("AllStoresTests/Chaos"), width=1),
     Part("conformance", integration("AllStoresTests"), width=6, is_quick=True),
@@ -81,6 +79,8 @@ PARTS = [
     Part("zookeeper-ensembles", integration("ZooKeeperServerTests/Ensemble"), width=4),
     Part("redis-topologies", integration("RedisServerTests/Topologies"), width=5),
     Part("lock-kinds", integration("AllStoresTests/LockKinds"), width=2, is_light=True),
+    Part("redis", integration("RedisServerTests"), width=4, is_light=True),
+    Part("zookeeper", integration("ZooKeeperServerTests"), width=5, is_light=True),
     Part("postgres", integration("PostgresServerTests"), width=4),
     Part("zookeeper-load", integration("ZooKeeperServerTests/Load"), width=2),
     Part("distance", integration("AllStoresTests/Distance"), width=3, is_light=True),
