@@ -63,6 +63,7 @@ struct ServerRules {
         }
     }
 
+    /// Warns if `statement_timeout` or `transaction_timeout` is below a second, and below a quarter of the lease.
     private var timeouts: Finding {
         let check = Finding.Check("timeouts", why: "A renewal that the server cancels does not extend its lease.")
         let set = ["statement_timeout", "transaction_timeout"].filter { number($0) > 0 }
