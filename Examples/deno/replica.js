@@ -20,6 +20,7 @@ async function sendReport({ periodStart, signal }) {
     const day = periodStart.toLocaleDateString("sv-SE", { timeZone: zone });
     console.log(`Sending the report of ${day}`);
     await sleep(1000, undefined, { signal });
+    signal.throwIfAborted();
     console.log(`Sent the report of ${day}`);
 }
 
