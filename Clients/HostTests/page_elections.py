@@ -13,7 +13,7 @@ LANGUAGES = ("sh", "python", "js")
 DENO = "A leader in Deno on ZooKeeper"
 SHUTDOWN = "Graceful shutdown"
 LEADING = "leading in term"
-LEADER_WITH_FUNCTION = """
+REFERENCE_PRELUDE = """
 import { setTimeout as sleep } from "node:timers/promises";
 import { Locks } from "swift-distributed-locks";
 
@@ -22,15 +22,6 @@ const locks = new Locks();
 function runScheduler(signal, token) {
   console.log(`leading in term ${token}`);
   return sleep(600_000, undefined, { signal });
-}
-
-const shutdown = new AbortController();
-process.once("SIGTERM", () => shutdown.abort());
-
-try {
-  await locks.lead("scheduler", { signal: shutdown.signal }, ({ signal, token }) => runScheduler(signal, token));
-} catch (error) {
-  if (!shutdown.signal.aborted) throw error;
 }
 """
 
@@ -104,7 +95,11 @@ class ElectionsPageTest(PageTests, HostTest):
         self.expect_term_to_end(first, second)
 
     def test_the_leader_of_the_javascript_reference_ends_on_term_also_after_a_loss(self):
-        (self.folder / "leader.mjs").write_text(LEADER_WITH_FUNCTION)
+        declarations = (ROOT / "Clients/JavaScript/mod.d.ts").read_text()
+        comments = re.sub(r"(?m)^ +\* ?", "", declarations)
+        examples = re.findall(r"(?s)```js\n(.*?)```", comments)
+        [fragment] = [code for code in examples if "locks.lead(" in code]
+        (self.folder / "leader.mjs").write_text(REFERENCE_PRELUDE + fragment)
         first, second = self.start_leader_and_standby([self.program("node"), "leader.mjs"])
         self.revoke_leadership()
         self.expect_takeover(first, second)

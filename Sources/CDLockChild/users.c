@@ -1,7 +1,7 @@
 #include "CDLockChild.h"
 
 // Tells `dlock` whether it can trust `getpwuid_r`. The default lock folder depends on the user's home, and programs
-// that disagreed about the home would not exclude each other. The static build overrides this function.
+// that disagreed about the home would not exclude each other.
 
 /// A shared C library asks all of the system's user databases, so the answer is always yes. The static `dlock` reads
 /// only /etc/passwd, and overrides this weak symbol in scripts/lib/static-users.c.

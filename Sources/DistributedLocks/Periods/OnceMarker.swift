@@ -86,8 +86,8 @@ package struct OnceMarker: Sendable {
                 let run = run.settled(isUnderWay: isUnderWay)
                 if guarantee == .atMostOnce || run.hasSucceeded { return .done(run) }
             case .unclear(let doubt) where guarantee == .atMostOnce:
-                // At-least-once work runs instead, for example despite a mark more than a day in the future.
                 throw LockError.storeFailed(store: store.label, reason: doubt.reason(lock.name, now: note.storeTime))
+            // In doubt, at-least-once work runs, for example despite a mark more than a day in the future.
             case .unclear, .due: break
             }
         }

@@ -36,7 +36,7 @@ extension Finding {
         return Check.connection.unfit("\(error)", remedy: remedy)
     }
 
-    /// Compares a round trip with the longest one with which locks are kept.
+    /// Compares a round trip with the longest one with which locks are kept. A quarter of that limit is a warning.
     package static func roundTrip(_ time: Duration, limit: Duration, remedy: String) -> Finding {
         let found = "\(time.fineText); the limit is \(limit.shortText)"
         if time >= limit { return Check.roundTrip.unfit(found, remedy: remedy) }

@@ -4,6 +4,6 @@ public import DistributedLocks
 /// (`ssl.clientAuth`).
 public typealias ZooKeeperTLS = ServerTLS
 
-/// The user and password for ZooKeeper; see ``ZooKeeperAuthentication``. Give both or neither. The user's name has
+/// The user and password for ZooKeeper; see ``ZooKeeperAuthentication``. The user is required. Its name has
 /// no colon, spaces or control characters.
 public typealias ZooKeeperCredentials = ServerCredentials

@@ -73,7 +73,7 @@ class Pages:
         if page not in self.files:
             try:
                 self.files[page] = generate(self.read(source)).encode()
-            except ValueError as error:
+            except (ValueError, PageError) as error:
                 self.files[page] = b""
                 self.faults.append(f"{source}: {error}")
         return page
