@@ -135,24 +135,20 @@ import Testing
             time.sleep(0.01)
         """
 
-    /// One round; 25 with `DLOCK_SOAK`.
-    private static let rounds = sized(1, soak: 25)
-
-    @Test(arguments: [SIGTERM, SIGKILL])
-    func `A command that forks all the time leaves nothing behind`(_ signal: Int32) async throws {
+    /// Each round is a case of its own, since the time limit is for one case.
+    @Test(arguments: [SIGTERM, SIGKILL], 0..<sized(1, soak: 25))
+    func `A command that forks all the time leaves nothing behind`(_ signal: Int32, _ round: Int) async throws {
         scratch.create("forker", Self.forker)
-        for round in 0..<Self.rounds {
-            let mark = scratch.file("mark-\(round)")
-            let holder = try tool.start("run", "--quiet", "name", "--", "python3", scratch.file("forker"), mark, "0")
-            #expect(await eventually { scratch.contains("mark-\(round)") })
-            holder.signal(signal)
-            let next = try await tool.run("run", "--quiet", "name", "--", "ps", "-A", "-o", "stat=,pid=,args=")
-            #expect(next.exitCode == 0, "round \(round): \(next.errors)")
-            let left = next.output.split(separator: "\n").filter { $0.contains(mark) && !$0.hasPrefix("Z") }
-            // The first dlock may still be running, since it releases the lock before it exits.
-            #expect(left.allSatisfy { $0.contains(CommandLineTool.path) }, "round \(round): \(left)")
-            _ = try await holder.finished()
-        }
+        let mark = scratch.file("mark")
+        let holder = try tool.start("run", "--quiet", "name", "--", "python3", scratch.file("forker"), mark, "0")
+        #expect(await eventually { scratch.contains("mark") })
+        holder.signal(signal)
+        let next = try await tool.run("run", "--quiet", "name", "--", "ps", "-A", "-o", "stat=,pid=,args=")
+        #expect(next.exitCode == 0, "\(next.errors)")
+        let left = next.output.split(separator: "\n").filter { $0.contains(mark) && !$0.hasPrefix("Z") }
+        // The first dlock may still be running, since it releases the lock before it exits.
+        #expect(left.allSatisfy { $0.contains(CommandLineTool.path) }, "\(left)")
+        _ = try await holder.finished()
     }
 
     @Test func `A worker in a group of its own is asked to end before it is killed`() async throws {
