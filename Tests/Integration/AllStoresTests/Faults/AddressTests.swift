@@ -7,6 +7,11 @@ import Testing
 
 @testable import ServerSupport
 
+/// Random numbers without their highest bit, with which a shuffle leaves two elements in their order.
+private struct OrderKeepingGenerator: RandomNumberGenerator {
+    func next() -> UInt64 { RandomSource.system.next() >> 1 }
+}
+
 /// Checks how the client of each store with a server finds that server: names with several addresses, URLs with several
 /// hosts, and addresses without a server. A bad address must not block a good one, and an error must name its cause.
 ///
@@ -19,8 +24,19 @@ import Testing
 
     /// A client whose timeouts all exceed `waitTimeout`, so a test fails if it has to wait for one. The lease is
     /// doubled because ZooKeeper limits an attempt to connect to a sixth of it.
+    ///
+    /// The client tries the bad address first. In the other order, a good ZooKeeper on a busy machine would give way to
+    /// the silent one, and be retried only after the timeout.
     private func patientClient(of hosts: String) -> ClientOptions {
-        ClientOptions(hosts: hosts, lease: longLease * 2, requestTimeout: longLease, connectWait: longLease)
+        let random = RandomSource(OrderKeepingGenerator())
+        #expect(random.shuffled(["bad", "good"]) == ["bad", "good"])
+        return ClientOptions(
+            hosts: hosts,
+            lease: longLease * 2,
+            requestTimeout: longLease,
+            connectWait: longLease,
+            random: random
+        )
     }
 
     /// Takes the lock with `tryAcquire`, and releases it. Even such a request must reach the good address, and without

@@ -21,6 +21,8 @@ struct ClientOptions: Sendable {
     /// `dlock` warns of one in `--store`.
     var avoidsPasswordInURL = false
     var tls: TLS?
+    /// It decides the order in which the client tries hosts and addresses. No URL has it.
+    var random = RandomSource.system
 
     /// For tests that are not about the speed of this machine.
     static let patient = ClientOptions(lease: .seconds(40), requestTimeout: .seconds(40))

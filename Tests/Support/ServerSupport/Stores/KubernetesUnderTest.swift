@@ -86,9 +86,9 @@ struct KubernetesUnderTest: ServerUnderTest {
         return ["tokenFile": .string(client.passwordFile ?? namespace.tokenFile)]
     }
 
-    func open(_ url: String, resolver: any Resolver, logger: Logger) throws -> KubernetesStore {
+    func open(_ url: String, resolver: any Resolver, random: RandomSource, logger: Logger) throws -> KubernetesStore {
         let configuration = try KubernetesConfiguration.isolated(url)
-        let platform = try ClientPlatform(for: configuration, .continuous, .system, logger, resolver: resolver)
+        let platform = try ClientPlatform(for: configuration, .continuous, random, logger, resolver: resolver)
         return try KubernetesStore(configuration, on: platform, wallClock: .system)
     }
 

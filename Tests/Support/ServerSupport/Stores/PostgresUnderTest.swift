@@ -42,9 +42,9 @@ struct PostgresUnderTest: ServerUnderTest {
         return "postgres://\(user)@\(hosts(for: client))/shop\(query)"
     }
 
-    func open(_ url: String, resolver: any Resolver, logger: Logger) throws -> PostgresStore {
+    func open(_ url: String, resolver: any Resolver, random: RandomSource, logger: Logger) throws -> PostgresStore {
         let configuration = try PostgresConfiguration(url: url)
-        let platform = try ClientPlatform(for: configuration, .continuous, .system, logger, resolver: resolver)
+        let platform = try ClientPlatform(for: configuration, .continuous, random, logger, resolver: resolver)
         return try PostgresStore(configuration, on: platform)
     }
 

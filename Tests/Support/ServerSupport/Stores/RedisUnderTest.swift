@@ -29,9 +29,9 @@ struct RedisUnderTest: ServerUnderTest {
             + ClientOptions.query(client.timeouts, client.credentials, own)
     }
 
-    func open(_ url: String, resolver: any Resolver, logger: Logger) throws -> RedisStore {
+    func open(_ url: String, resolver: any Resolver, random: RandomSource, logger: Logger) throws -> RedisStore {
         let configuration = try RedisConfiguration(url: url)
-        let platform = try ClientPlatform(for: configuration, .continuous, .system, logger, resolver: resolver)
+        let platform = try ClientPlatform(for: configuration, .continuous, random, logger, resolver: resolver)
         return RedisStore(configuration, on: platform)
     }
 

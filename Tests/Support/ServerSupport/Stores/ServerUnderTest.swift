@@ -20,7 +20,7 @@ protocol ServerUnderTest: Sendable {
     /// The port for clients. It speaks TLS if ``ServerNeeds/tls`` says so.
     var port: Int { get }
     func url(for client: ClientOptions) throws -> String
-    func open(_ url: String, resolver: any Resolver, logger: Logger) throws -> Store
+    func open(_ url: String, resolver: any Resolver, random: RandomSource, logger: Logger) throws -> Store
     /// Does what the first client would do, so that a fault strikes the request that it is meant for.
     func prepare(for name: String) async throws
     /// Picks the requests of a kind, from now on.
@@ -74,7 +74,7 @@ extension ServerUnderTest {
     func open(_ client: ClientOptions, resolver: any Resolver = SystemResolver(), logger: Logger = .quiet) throws
         -> Store
     {
-        try open(url(for: client), resolver: resolver, logger: logger)
+        try open(url(for: client), resolver: resolver, random: client.random, logger: logger)
     }
 
     /// Runs the body with a new client, and closes that.

@@ -35,9 +35,9 @@ struct ZooKeeperUnderTest: ServerUnderTest {
         return "\(scheme)://\(user)\(hosts(for: client))\(root)\(query)"
     }
 
-    func open(_ url: String, resolver: any Resolver, logger: Logger) throws -> ZooKeeperStore {
+    func open(_ url: String, resolver: any Resolver, random: RandomSource, logger: Logger) throws -> ZooKeeperStore {
         let configuration = try ZooKeeperConfiguration(url: url)
-        let platform = try ClientPlatform(for: configuration, .continuous, .system, logger, resolver: resolver)
+        let platform = try ClientPlatform(for: configuration, .continuous, random, logger, resolver: resolver)
         return ZooKeeperStore(configuration, on: platform)
     }
 
