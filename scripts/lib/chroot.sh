@@ -8,7 +8,8 @@
 # ensure that no mount and no process outlives the script.
 rerun_in_namespaces() {
     require_command debootstrap debootstrap
-    as_root env DLOCK_CHROOTS="${DLOCK_CHROOTS:-}" \
+    # The folder that TMPDIR names does not exist in the chroot.
+    as_root env -u TMPDIR DLOCK_CHROOTS="${DLOCK_CHROOTS:-}" \
         unshare --mount --pid --fork --kill-child --mount-proc "$1" --in-namespaces "${@:2}"
     exit
 }
@@ -31,7 +32,7 @@ copy_network_settings() {
     local key prefix mirror
     cp -L /etc/hosts /etc/resolv.conf "$root/etc/"
     cp -L /etc/ssl/certs/ca-certificates.crt "$root/usr/local/share/ca-certificates/host.crt"
-    chroot "$root" update-ca-certificates >/dev/null 2>&1
+    quietly chroot "$root" update-ca-certificates
     apt-config dump --no-empty Acquire | sed -nE '/^Acquire::(https?::|Check-)/p' >"$root/etc/apt/apt.conf.d/90host"
     rm -f "$root/etc/gitconfig"
     chroot "$root" git config --system safe.directory '*'
