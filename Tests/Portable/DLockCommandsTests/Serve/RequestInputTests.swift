@@ -27,28 +27,34 @@
             }
         }
 
-        @Test(arguments: [true, false])
-        func `Nothing is read while the owner is behind, until it catches up or closes the input`(closes: Bool) async {
-            await #expect(processExitsWith: .success) { [closes = closes as Bool] in
-                let scene = try InputScene()
-                scene.isPaused.withLock { $0 = true }
-                async let ended: Void = scene.read()
-                try scene.write(1)
-                try await scene.waitFor([1])
-                try scene.write(2)
-                let polls = scene.polls.withLock { $0 }
-                try await waitUntil("the pause") { scene.polls.withLock { $0 } > polls + 2 }
-                #expect(scene.received.withLock { $0 } == [1])
-                if !closes {
-                    scene.isPaused.withLock { $0 = false }
-                    try await scene.waitFor([1, 2])
-                    try await waitUntil("the loop") { scene.loop.calls.withLock { $0 } == 2 }
-                }
-                scene.closeInput()
-                try await ended
-                #expect(scene.received.withLock { $0 } == [1, 2])
-            }
+        // These two are not cases of one test, since an exit test cannot capture a value in Swift 6.2.
+        @Test func `Nothing is read while the owner is behind, until it catches up`() async {
+            await #expect(processExitsWith: .success) { try await readWhileOwnerIsBehind(catchesUp: true) }
         }
+
+        @Test func `Nothing is read while the owner is behind, until it closes the input`() async {
+            await #expect(processExitsWith: .success) { try await readWhileOwnerIsBehind(catchesUp: false) }
+        }
+    }
+
+    private func readWhileOwnerIsBehind(catchesUp: Bool) async throws {
+        let scene = try InputScene()
+        scene.isPaused.withLock { $0 = true }
+        async let ended: Void = scene.read()
+        try scene.write(1)
+        try await scene.waitFor([1])
+        try scene.write(2)
+        let polls = scene.polls.withLock { $0 }
+        try await waitUntil("the pause") { scene.polls.withLock { $0 } > polls + 2 }
+        #expect(scene.received.withLock { $0 } == [1])
+        if catchesUp {
+            scene.isPaused.withLock { $0 = false }
+            try await scene.waitFor([1, 2])
+            try await waitUntil("the loop") { scene.loop.calls.withLock { $0 } == 2 }
+        }
+        scene.closeInput()
+        try await ended
+        #expect(scene.received.withLock { $0 } == [1, 2])
     }
 
     /// Standard input is a socket, and the test writes `release` requests to its other end.
