@@ -35,7 +35,7 @@ server=$!
 
 job=(run --store "rediss://127.0.0.1:$port" --once-each month --zone Europe/Berlin report -- id)
 expect 0 'uid=65532(dlock)' in_image run hello -c id
-expect 77 'certificate' in_image "${job[@]}"
+expect 69 'certificate is not trusted' in_image "${job[@]}"
 # The image's own bundle is what dlock trusts.
 cat cert >>"$root/etc/ssl/certs/ca-certificates.crt"
 expect 0 'uid=65532(dlock)' in_image "${job[@]}"
