@@ -22,7 +22,8 @@ run_step() {
         sanitizers) DLOCK_SOAK=1 scripts/sanitizers ;;
         thread-sanitizer | chaos | fuzz | optimized) "scripts/$1" ;;
         minimum-versions | current-linux | oldest-swift | emulated-arm) "scripts/$1" ;;
-        core) scripts/test --soak --core ;;
+        # The step part-portable runs the same tests at the larger sizes.
+        core) scripts/test --core ;;
         order-server) try_order_server ;;
         pgpool) scripts/test --soak --filter PgpoolTests ;;
         slow-failover) scripts/test --soak --filter SlowFailoverScriptTests ;;
