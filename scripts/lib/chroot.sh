@@ -67,7 +67,8 @@ open_chroot() {
     mount --rbind /dev "$root/dev"
     copy_network_settings
     rm -rf "$root/source.git"
-    git -c safe.directory='*' clone --quiet --bare --no-hardlinks . "$root/source.git"
+    # A checkout may borrow objects from a repository that the chroot cannot see.
+    git -c safe.directory='*' clone --quiet --bare --no-hardlinks --dissociate . "$root/source.git"
 }
 
 install_debian() {
