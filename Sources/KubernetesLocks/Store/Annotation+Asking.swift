@@ -3,7 +3,7 @@ import NetworkSupport
 
 // Applies an acquire or a waiter's heartbeat to the queue that a Lease stores in its annotation. `LockRecord.ask` has
 // the rules of the queue. This file adds those for Kubernetes: the annotation must not outgrow its limits, an expired
-// offer is not accepted with its old token, and a heartbeat writes only if it has to.
+// token is not granted, and a heartbeat writes only if it has to.
 extension Annotation {
     /// The holders that a waiter waits for, and its heartbeat interval. There is no time to poll at, since
     /// ``ClaimMonitor`` notices expiries and the releases of other programs.
@@ -34,10 +34,11 @@ extension Annotation {
         var next = self
         var entry = RecordEntry(claimant.claim.owner, claimant.claim.mode, claimant.holder)
         entry.place = claimant.queuedAt
-        // An expired offer may come from a restored backup, and higher tokens may have been granted since. So the claim
-        // is queued again at its place, and gets a new token.
-        if let offer = record[entry.owner], offer.state == .offered, write.age(of: offer) > offer.lifetime {
-            entry.place = offer.place
+        // An expired token may come from a restored backup, and higher ones may have been granted since. So the claim
+        // is queued again at its place, and gets a new token. No work runs under the old one, since only a claim that
+        // still waits asks: if its entry is held, the reply to that write was lost.
+        if let stored = record[entry.owner], stored.hasUsableToken, write.age(of: stored) > stored.lifetime {
+            entry.place = stored.place
             next.record.remove(entry.owner)
         }
         let answer = try next.record.ask(entry, ttl: claimant.ttl, write)
@@ -55,6 +56,11 @@ extension Annotation {
         self = next
         return answer
     }
+}
+
+extension RecordEntry {
+    /// Whether `LockRecord.ask` would grant the claim with the token that it has now.
+    fileprivate var hasUsableToken: Bool { state == .offered || state == .held }
 }
 
 extension LockRecord.Write {

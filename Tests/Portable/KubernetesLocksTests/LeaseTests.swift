@@ -150,6 +150,22 @@ import Testing
         #expect(try annotation.ask(claimant(2), write, store: "s") == .granted(token))
     }
 
+    /// The client has never heard of that grant. The entry has expired, and a restored backup has brought it back.
+    @Test(arguments: [(seconds: 30, keepsToken: true), (seconds: 31, keepsToken: false)])
+    mutating func `A grant whose reply was lost keeps its token only until it expires`(seconds: Int, keepsToken: Bool)
+        throws
+    {
+        let lostAnswer = try ask(1)
+        try ask(2)
+        var annotation = try view().annotation
+        let later = Self.start + .seconds(seconds)
+        let token = try LeaseObject(json).nextToken(at: later)
+        let write = LockRecord.Write(client: 1, stamp: .init(write: 9, time: later), token: token, wallTime: later)
+        let answer = try annotation.ask(claimant(1), write, store: "s")
+        #expect(answer == (keepsToken ? lostAnswer : .granted(token)))
+        #expect(annotation.record.entries.map(\.state) == [.held, .waiting])
+    }
+
     @Test mutating func `A foreign holder without leaseDurationSeconds has expired`() throws {
         json["spec"] = ["holderIdentity": "gone"]
         try ask(1)

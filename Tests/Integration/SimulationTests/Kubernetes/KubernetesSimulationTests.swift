@@ -25,6 +25,10 @@ import Testing
         await KubernetesSimulation.expectPromises(in: 9_930..<9_931)
     }
 
+    @Test func `A restored backup does not bring back the token of a grant whose reply was lost`() async {
+        await KubernetesSimulation.expectPromises(in: 1_456..<1_457)
+    }
+
     @Test(arguments: SimulationProperty.allCases)
     func `The simulation itself is sound`(_ property: SimulationProperty) async throws {
         try await KubernetesSimulation.expect(property)
