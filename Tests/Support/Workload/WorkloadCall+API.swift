@@ -81,6 +81,11 @@ extension WorkloadCall {
 
     /// As `dlock run` does it: the leases are handed out after the launch.
     func command(_ held: LeaseGroup) async throws {
+        // `PoolLocks.acquire` leaves the last check for a loss to its caller.
+        if kind == .pool, let loss = held.lossError {
+            await held.release()
+            throw loss
+        }
         starting(under: held.leases)
         _ = held.handOut()
         try await work(held.leases, .unscoped)

@@ -13,6 +13,10 @@ import Testing
         await ZooKeeperSimulation.expectPromises(in: seeds)
     }
 
+    @Test func `A command does not start under a resource that was lost in a pause after its grant`() async {
+        await ZooKeeperSimulation.expectPromises(in: 5_977..<5_978)
+    }
+
     @Test(arguments: SimulationProperty.allCases)
     func `The simulation itself is sound`(_ property: SimulationProperty) async throws {
         try await ZooKeeperSimulation.expect(property)
