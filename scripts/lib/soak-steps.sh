@@ -6,8 +6,9 @@
 list_steps() {
     local released
     printf '%s\n' sanitizers thread-sanitizer core order-server pgpool slow-failover
-    python3 -B scripts/lib/parts.py --list | sed 's/^/part-/'
-    printf '%s\n' chaos chaos-grid fuzz optimized
+    # The step `simulations` replaces two parts.
+    python3 -B scripts/lib/parts.py --list | grep -v 'simulation$' | sed 's/^/part-/'
+    printf '%s\n' chaos chaos-grid fuzz optimized simulations
     printf 'seeds-%s\n' redis zookeeper kubernetes
     for released in Tests/API/promised/*/; do echo "version-$(basename "$released")"; done
     printf '%s\n' minimum-versions packages static-dlock benchmarks current-linux oldest-swift emulated-arm
@@ -27,10 +28,9 @@ run_step() {
         order-server) try_order_server ;;
         pgpool) scripts/test --soak --filter PgpoolTests ;;
         slow-failover) scripts/test --soak --filter SlowFailoverScriptTests ;;
-        # A simulated run takes about a second in this build. The steps seeds-* run many more, in a release build.
-        part-*simulation) DLOCK_SEEDS=2000 scripts/test --soak --part "${1#part-}" ;;
         part-*) scripts/test --soak --part "${1#part-}" ;;
         chaos-grid) scripts/chaos grid ;;
+        simulations) run_simulations ;;
         seeds-*) scripts/seeds "${1#seeds-}" ;;
         version-*) scripts/versions "${1#version-}" ;;
         packages) try_packages ;;
@@ -44,6 +44,15 @@ try_order_server() {
     require_build_tools
     require_command redis-server redis-server
     swift test --package-path Examples/OrderServer --scratch-path .build/order-server
+}
+
+# Runs all simulation tests at the larger sizes, in the release build of scripts/seeds: a debug build needs hours for the
+# double cuts. That build has no atomic reference counts, so only one test may run at a time. Each store gets 100 seeds,
+# since the steps seeds-* run many more.
+run_simulations() {
+    require_header lua5.1/lua.h liblua5.1-0-dev
+    build_optimized SimulationTests
+    DLOCK_SOAK=1 DLOCK_SEEDS=2000 run_tests --no-parallel
 }
 
 try_packages() {

@@ -1,5 +1,5 @@
-// Appended to Package.swift by scripts/seeds and scripts/optimized: some test targets alone, for a release build that
-// they can import with `@testable`.
+// Appended to Package.swift by `build_optimized` of scripts/lib/build.sh: some test targets alone, for a release build
+// that they can import with `@testable`.
 
 /// The names of these targets, and of all targets of this package that they depend on, directly or not.
 @MainActor func allTargets(below roots: [String]) -> [String] {
