@@ -28,16 +28,24 @@ extension Annotation {
 
     /// Grants the claim or queues it; see `LockRecord.ask`. A claim that must not wait is never queued, although the
     /// answer says where it would be. Changes nothing if it throws.
-    mutating func ask(_ claimant: Claimant, mayWait: Bool = true, _ write: LockRecord.Write, store: String)
-        throws(LockError) -> LockRecord.Answer
-    {
+    ///
+    /// `isGranted` says that a holder repeats its request. It keeps its entry and its token, since work may run under
+    /// them.
+    mutating func ask(
+        _ claimant: Claimant,
+        mayWait: Bool = true,
+        isGranted: Bool = false,
+        _ write: LockRecord.Write,
+        store: String
+    ) throws(LockError) -> LockRecord.Answer {
         var next = self
         var entry = RecordEntry(claimant.claim.owner, claimant.claim.mode, claimant.holder)
         entry.place = claimant.queuedAt
         // An expired token may come from a restored backup, and higher ones may have been granted since. So the claim
-        // is queued again at its place, and gets a new token. No work runs under the old one, since only a claim that
-        // still waits asks: if its entry is held, the reply to that write was lost.
-        if let stored = record[entry.owner], stored.hasUsableToken, write.age(of: stored) > stored.lifetime {
+        // is queued again at its place, and gets a new token. Its entry is held if the reply to that write was lost or
+        // came too late.
+        if !isGranted, let stored = record[entry.owner], stored.hasUsableToken, write.age(of: stored) > stored.lifetime
+        {
             entry.place = stored.place
             next.record.remove(entry.owner)
         }

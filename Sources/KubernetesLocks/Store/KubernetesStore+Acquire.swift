@@ -43,13 +43,15 @@ extension KubernetesStore: QueueStore {
         let claimant = record.claimant.queued(at: attempt.queuedAt)
         let mayWait = record.mayWait
         let purpose: ChangePurpose = mayWait ? .waiting(record.owner, until: record.effort.end) : .trying(record.owner)
+        let isGranted = queue.holder(record.owner) != nil
         let start = clock.now
         let change = writer.submit(record.name, purpose) { [label] annotation, write, _ in
             // Each write promotes only one waiter, and only after the last promotion is it known whether the name is
             // busy. Until then a request that does not wait gets no answer, and is repeated.
             let isEarly = !mayWait && annotation.record.canPromote
-            let answer = isEarly ? nil : try annotation.ask(claimant, mayWait: mayWait, write, store: label)
-            if case .queued? = answer { record.markBlocked() }
+            if isEarly { return (LockRecord.Answer?.none, annotation.blocker) }
+            let answer = try annotation.ask(claimant, mayWait: mayWait, isGranted: isGranted, write, store: label)
+            if case .queued = answer { record.markBlocked() }
             return (answer, annotation.blocker)
         }
         let outcome = await change.outcome(interruptedBy: record.interruption)
