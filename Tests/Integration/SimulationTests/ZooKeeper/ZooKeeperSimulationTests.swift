@@ -13,7 +13,7 @@ import Testing
         await ZooKeeperSimulation.expectPromises(in: seeds)
     }
 
-    @Test func `A command does not start under a resource that was lost in a pause after its grant`() async {
+    @Test func `A pool's caller can see a loss in a pause between the grant and its work`() async {
         await ZooKeeperSimulation.expectPromises(in: 5_977..<5_978)
     }
 
