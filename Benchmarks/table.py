@@ -147,7 +147,8 @@ class ZooKeeperRuns:
         print(f"| client | {' | '.join(heads)} |")
         print("|---" * (len(heads) + 1) + "|")
         for client, runs in clients.items():
-            cells = [figure(RedisRuns.rate(runs)), *(figure(median(runs, field)) for field in ("p50_us", "p99_us"))]
+            times = [figure(median(runs, field)) if median(runs, field) else "–" for field in ("p50_us", "p99_us")]
+            cells = [figure(RedisRuns.rate(runs)), *times]
             cells += [RedisRuns.each(runs, field) for field in ("client_cpu_seconds", "server_cpu_seconds")]
             if scenario == "handoff":
                 cells += [RedisRuns.overtakes(runs), RedisRuns.longest_wait(runs)]
@@ -157,7 +158,7 @@ class ZooKeeperRuns:
     @staticmethod
     def ratio(runs: list[dict], limit: list[dict] | None) -> str:
         """The share of the limit's rate, and how many times as long the median takes."""
-        if not limit or not median(limit, "p50_us"):
+        if not limit or not median(limit, "p50_us") or not median(runs, "p50_us"):
             return "–"
         return f"{RedisRuns.rate(runs) / RedisRuns.rate(limit):.2f}, {median(runs, 'p50_us') / median(limit, 'p50_us'):.2f}"
 

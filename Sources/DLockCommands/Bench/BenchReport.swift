@@ -4,8 +4,6 @@ struct BenchReport {
     let style: Style
 
     var lines: [String] {
-        let latencies = result.latencies
-        let percentiles = [50, 90, 99].map { "p\($0) \(number(latencies.microseconds(atPercentile: Double($0)))) µs, " }
         let count = "\(result.operations) operations in \(number(result.seconds)) s"
         return [
             style.bold(
@@ -14,8 +12,22 @@ struct BenchReport {
             "  \(count), \(number(result.opsPerSecond)) per second" + idle,
             "  processor time \(number(result.clientCPUSeconds)) s, \(perOperation) µs per operation",
             "  overtakes \(result.overtakes), violations \(result.violations)",
-            "  \(result.scenario.measured): \(percentiles.joined())max \(number(latencies.maximumMicroseconds)) µs",
+            "  \(result.scenario.measured): \(latencySummary)",
         ] + histogram + overtakings
+    }
+
+    /// The percentiles and the maximum.
+    ///
+    /// A hand-over is timed only if a client is known to be queued at the release. With two clients that may never
+    /// happen: on ZooKeeper, the other client can get the lock before it has learned that it is queued.
+    private var latencySummary: String {
+        let latencies = result.latencies
+        guard latencies.count > 0 else {
+            let advice = result.scenario.isContended ? "more --clients or a longer --duration" : "a longer --duration"
+            return "not measured; try \(advice)"
+        }
+        let percentiles = [50, 90, 99].map { "p\($0) \(number(latencies.microseconds(atPercentile: Double($0)))) µs, " }
+        return "\(percentiles.joined())max \(number(latencies.maximumMicroseconds)) µs"
     }
 
     /// A remark if not all clients took part; else empty.
