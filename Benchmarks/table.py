@@ -13,6 +13,17 @@ def median(runs: list[dict], field: str) -> float:
     return statistics.median(run[field] for run in runs)
 
 
+def latency(runs: list[dict], field: str) -> float | None:
+    """The median of the runs that have measured a latency. The others report 0."""
+    measured = [run for run in runs if run[field]]
+    return median(measured, field) if measured else None
+
+
+def latency_cell(runs: list[dict], field: str) -> str:
+    value = latency(runs, field)
+    return "–" if value is None else figure(value)
+
+
 def figure(value: float) -> str:
     return f"{value:,.0f}" if value >= 100 else f"{value:.1f}"
 
@@ -63,7 +74,7 @@ class RedisRuns:
         print("|---" * (len(heads) + 1) + "|")
         clients = self.tables[place]
         for client, runs in clients.items():
-            times = [figure(median(runs, field)) if median(runs, field) else "–" for field in ("p50_us", "p99_us")]
+            times = [latency_cell(runs, field) for field in ("p50_us", "p99_us")]
             cpu = [self.each(runs, field) for field in ("client_cpu_seconds", "server_cpu_seconds")]
             cells = [figure(median(runs, "ops_per_second")), *times, *cpu, *self.ratios(clients, runs)]
             if scenario == "handoff":
@@ -147,7 +158,7 @@ class ZooKeeperRuns:
         print(f"| client | {' | '.join(heads)} |")
         print("|---" * (len(heads) + 1) + "|")
         for client, runs in clients.items():
-            times = [figure(median(runs, field)) if median(runs, field) else "–" for field in ("p50_us", "p99_us")]
+            times = [latency_cell(runs, field) for field in ("p50_us", "p99_us")]
             cells = [figure(RedisRuns.rate(runs)), *times]
             cells += [RedisRuns.each(runs, field) for field in ("client_cpu_seconds", "server_cpu_seconds")]
             if scenario == "handoff":
@@ -158,9 +169,11 @@ class ZooKeeperRuns:
     @staticmethod
     def ratio(runs: list[dict], limit: list[dict] | None) -> str:
         """The share of the limit's rate, and how many times as long the median takes."""
-        if not limit or not median(limit, "p50_us") or not median(runs, "p50_us"):
+        if not limit or not median(limit, "p50_us"):
             return "–"
-        return f"{RedisRuns.rate(runs) / RedisRuns.rate(limit):.2f}, {median(runs, 'p50_us') / median(limit, 'p50_us'):.2f}"
+        time = latency(runs, "p50_us")
+        factor = "–" if time is None else f"{time / median(limit, 'p50_us'):.2f}"
+        return f"{RedisRuns.rate(runs) / RedisRuns.rate(limit):.2f}, {factor}"
 
     @staticmethod
     def print_requests(clients: dict[str, dict[str, dict]]) -> None:
