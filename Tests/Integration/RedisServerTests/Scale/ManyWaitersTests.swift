@@ -172,7 +172,7 @@ extension ScaleTests {
                 probe.send("crowd 200 job 2000")
                 try await waitUntil("the crowd") { try await server.waiterCount("job") == 600 }
                 try await line.rush(Array(clients[4..<8]), each: 100, ttl: ttl)
-                try await line.numberByQueue(clients[8])
+                try await line.numberByQueue(clients[8], otherWaiters: 200)
                 if fate == .killed { try await probe.kill() } else { try await probe.pause() }
                 await holder.release()
                 let turns = try await line.finish()

@@ -54,10 +54,16 @@ package final class ServingLine: Sendable {
 
     /// Numbers all waiters by their present places. On Redis a claim in a batch joins the queue later, ahead of others
     /// that have got their places meanwhile.
-    package func numberByQueue(_ client: LockService) async throws {
-        let count = state.withLock { $0.tasks.count }
+    ///
+    /// - Parameters:
+    ///   - client: Reads the status.
+    ///   - otherWaiters: How many waiters in the queue do not belong to this line.
+    /// - Throws: If no status has all waiters in time.
+    package func numberByQueue(_ client: LockService, otherWaiters: Int = 0) async throws {
+        let count = state.withLock { $0.tasks.count } + otherWaiters
         var owners: [OwnerID] = []
-        // A long queue is read in pages, between which it can shift.
+        // A long queue is read in pages, between which it can shift. A status also omits a waiter whose heartbeat is
+        // overdue.
         try await waitUntil("a status with all waiters") {
             owners = try await client.status(of: name).waiters.compactMap(\.owner)
             return owners.count >= count && Set(owners).count == owners.count
