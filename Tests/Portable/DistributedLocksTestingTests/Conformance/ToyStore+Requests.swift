@@ -5,6 +5,7 @@ extension ToyStore {
         prune(claim.name)
         line.released.insert(claim.owner)
         if remove(claim) || flaw == .alwaysReleased { return .removed }
+        if let late = lateRequests.removeValue(forKey: claim) { _ = try await arrive(late) }
         if flaw == .failsOnUnknownRelease { throw LockError.storeFailed(store: label, reason: "no such claim") }
         return .notFound
     }

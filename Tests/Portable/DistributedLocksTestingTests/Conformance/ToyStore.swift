@@ -1,4 +1,5 @@
 import DistributedLocks
+import TestSupport
 
 /// A small store, as a user of the package might write one: correct except for its flaw.
 actor ToyStore: LockStore {
@@ -37,6 +38,8 @@ actor ToyStore: LockStore {
     var names: [String: LockName] = [:]
     var lastToken: UInt64 = 0
     var waits: [OwnerID: CheckedContinuation<Result<Acquisition, any Error>, Never>] = [:]
+    /// Cancelled requests that arrive right after their release.
+    var lateRequests: [LockClaim: LockRequest] = [:]
     var isClosed = false
     var line = Line()
     let observers = ChangeObservers<LockName>()
@@ -71,17 +74,9 @@ actor ToyStore: LockStore {
 
     func acquire(_ request: LockRequest) async throws -> Acquisition {
         if flaw == .acceptsLateRequests {
-            let late = Task {
-                for _ in 0..<8 { await Task.yield() }
-                return try await self.arrive(request)
-            }
-            for _ in 0..<4 { await Task.yield() }
-            try Task.checkCancellation()
-            return try await withTaskCancellationHandler {
-                try await late.value
-            } onCancel: {
-                late.cancel()
-            }
+            // The request stays on its way until it is cancelled, so that the flaw shows under every schedule.
+            try? await Task.sleep(for: waitTimeout)
+            lateRequests[request.claim] = request
         }
         try Task.checkCancellation()
         if flaw == .tellsWaitersTooEarly { request.onQueued?(Contention()) }
@@ -90,7 +85,7 @@ actor ToyStore: LockStore {
         return await arrive(acquisition, ttl: request.ttl)
     }
 
-    private func arrive(_ request: LockRequest) async throws -> Acquisition {
+    func arrive(_ request: LockRequest) async throws -> Acquisition {
         if isClosed, flaw != .grantsAfterClose { throw LockError.closed(store: label) }
         let claim = request.claim
         prune(claim.name)
