@@ -251,7 +251,7 @@ export interface LocksOptions {
      * 2. The one on `PATH`.
      * 3. The one in the platform's package, such as `swift-distributed-locks-linux-x64`.
      *
-     * It skips one that Deno may not run, or that is older than 0.6.0, if another will do.
+     * It skips one that Deno may not run, or that is older than this client, if another will do.
      */
     dlock?: string | undefined;
     /**
@@ -444,16 +444,16 @@ export class AccessDeniedError extends LockError {}
 /** At-least-once work has succeeded, but may not be marked. So it may be repeated. The kind is `not_recorded`. */
 export class RunNotRecordedError extends LockError {}
 /**
- * The request or the URL is wrong, or too many requests are open (`invalid`); or the store or an older dlock cannot do
- * it (`unsupported`).
+ * The request or the URL is wrong, or too many requests are open (`invalid`); or the store cannot do it
+ * (`unsupported`).
  */
 export class InvalidRequestError extends LockError {
     /** `too_many_requests` if 10,000 are open. The same request may succeed later. */
     readonly reason: string | undefined;
 }
 /**
- * dlock is missing, is too old, has died during a wait, or does not answer. The kind is `dlock`. If dlock cannot start,
- * `cause` is the runtime's error.
+ * dlock is missing, is older than this client, has died during a wait, or does not answer. The kind is `dlock`. If
+ * dlock cannot start, `cause` is the runtime's error.
  *
  * If dlock does not answer, a call fails:
  *

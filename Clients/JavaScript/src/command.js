@@ -5,14 +5,16 @@
 
 import { existsSync } from "node:fs";
 import { basename } from "node:path";
-import { DlockError, errorOf, InvalidRequestError } from "./errors.js";
-import { findDlock } from "./find-dlock.js";
+import { DlockError, errorOf } from "./errors.js";
+import { findDlock, ON_PATH } from "./find-dlock.js";
 import { mayRead } from "./permissions.js";
 import { VERSION } from "./protocol.js";
+import { CLIENT_VERSION } from "./version.js";
 
 /** @import { Command } from "./child.d.ts" */
 
-const INSTALL = "Install dlock 0.5.0 or later, from swift-distributed-locks, on PATH, or set the option `dlock`.";
+const INSTALL = `Install dlock ${CLIENT_VERSION} or later, from swift-distributed-locks, on PATH, ` +
+    "or set the option `dlock`.";
 /** EX_USAGE: the exit code of a dlock that does not know `serve` or its arguments. */
 const USAGE_EXIT_CODE = 64;
 
@@ -28,10 +30,7 @@ export function serveCommand(url, { program = findDlock(), sendsWarnings }) {
     const cwd = isRelative ? process.cwd() : undefined;
     /** @type {Record<string, string>} */
     const env = {};
-    // A request allows more time after the event `waiting`.
-    env.DLOCK_SERVE_WAITING = "1";
     if (url !== undefined) env.DLOCK_STORE = url;
-    // Not a flag, which an older dlock would refuse.
     if (sendsWarnings) env.DLOCK_SERVE_WARNINGS = "1";
     return { program, args, cwd, env };
 }
@@ -78,10 +77,12 @@ export function earlyExit({ program }, status) {
     return new DlockError(`${program} ended with status ${status} while it started. See its standard error.`);
 }
 
-/** @param {Command} command @param {string} op */
-export function unknownOperation({ program }, op) {
-    const advice = "Install dlock 0.6.0 or later, from swift-distributed-locks, on PATH, or set the option `dlock`.";
-    return new InvalidRequestError("unsupported", `${program} is too old for ${op}(). ${advice}`);
+/** @param {Command} command @param {string} version */
+export function tooOld({ program }, version) {
+    // A search of PATH would need more permissions.
+    const subject = program === ON_PATH ? "The dlock on PATH" : program;
+    const versions = `it has version ${version}, and this client has ${CLIENT_VERSION}`;
+    return new DlockError(`${subject} is too old: ${versions}. ${INSTALL}`);
 }
 
 /** @param {Command} command */

@@ -11,19 +11,18 @@ import { fileURLToPath } from "node:url";
 import { denoEnvironment } from "./environment.js";
 import { mayRead, mayRun } from "./permissions.js";
 import { IS_DENO } from "./runtime.js";
+import { CLIENT_VERSION, isOlder } from "./version.js";
 
 /** The build of mod.cjs replaces this expression. No such global exists. */
 const IS_MOD_CJS = /** @type {{isLocksModCjs?: true}} */ (globalThis).isLocksModCjs === true;
-const ON_PATH = "dlock";
+export const ON_PATH = "dlock";
 const PACKAGED = `swift-distributed-locks-${process.platform}-${process.arch}/bin/dlock`;
-/** The versions before 0.6.0, which lack some requests or all. */
-const OLD_VERSION = /^0\.[0-5]\./;
 const SCRIPT_PATH = /^\/.*\.[cm]?[jt]sx?$/;
 const PROBE_TIMEOUT_MS = 5000;
 
 /**
  * Prefers a dlock in this package, then the one on PATH, and then the one in this platform's npm package. Skips one
- * that Deno may not run, or that is too old, if another will do.
+ * that Deno may not run, or that is older than this client, if another will do.
  *
  * The system's dlock comes before the packaged one: its administrator upgrades it, and it knows all sources of users.
  */
@@ -34,24 +33,18 @@ export function findDlock() {
     const named = installed.filter((program) => program !== undefined);
     const candidates = [...new Set([...named, ...origins.flatMap(permittedLinks)])];
     if (candidates.length === 1) return ON_PATH;
-    return choose(candidates.filter(mayRun)) ?? named.find(exists) ?? ON_PATH;
+    return candidates.filter(mayRun).find(isUsable) ?? named.find(isWorthStarting) ?? ON_PATH;
 }
 
-/** The first program that works, or else the first old one: 0.5.0 still has locks. @param {string[]} programs */
-function choose(programs) {
-    let oldProgram;
-    for (const program of programs) {
-        const version = probe(program);
-        if (version === undefined) continue;
-        if (!OLD_VERSION.test(version)) return program;
-        oldProgram ??= program;
-    }
-    return oldProgram;
+/** @param {string} program */
+function isUsable(program) {
+    const version = probe(program);
+    return version !== undefined && !isOlder(version, CLIENT_VERSION);
 }
 
 /** For a program that cannot be run yet. Its start then prompts, or says what is wrong. @param {string} program */
-function exists(program) {
-    return program !== ON_PATH || probe(program) !== undefined;
+function isWorthStarting(program) {
+    return program !== ON_PATH || isUsable(program);
 }
 
 /**

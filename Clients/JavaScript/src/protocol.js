@@ -16,7 +16,7 @@ import { errorOf, InvalidRequestError } from "./errors.js";
  * @typedef {{event: "ended", error?: string, reason?: string, message?: string, pending?: boolean} & Results} Ended
  * @typedef {{already_done?: Record<string, unknown>, status?: Record<string, unknown>}} Results
  * @typedef {"succeeded" | "failed" | "not_started"} Outcome
- * @typedef {{event: "hello", protocol: number, default_store?: boolean, ops?: string[]}} Hello
+ * @typedef {{event: "hello", protocol: number, version: string, default_store?: boolean}} Hello
  * @typedef {{event: "warning", message: string}} Warning
  * @typedef {{event: "error", error: string, message: string, url_problem?: string}} Refusal
  */

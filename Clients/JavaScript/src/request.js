@@ -120,12 +120,6 @@ export class Request {
         });
     }
 
-    /** dlock does not know the request, so it was not sent, and needs no release. @param {LockError} error */
-    wasNotSent(error) {
-        this.#refuse(this.#call.adopt(error));
-        this.#end();
-    }
-
     /** @param {RequestEvent} event */
     receive(event) {
         switch (event.event) {

@@ -1,6 +1,6 @@
 import { Channel } from "./channel.js";
 import { Clock } from "./clock.js";
-import { cannotStart, earlyExit, refusal, unknownOperation, wrongProtocol } from "./command.js";
+import { cannotStart, earlyExit, refusal, tooOld, wrongProtocol } from "./command.js";
 import { DlockError, LocksClosedError } from "./errors.js";
 import { atContainerExit, keepExitListenersLast } from "./process-exit.js";
 import { VERSION } from "./protocol.js";
@@ -8,6 +8,7 @@ import { ANSWER_MS, Request, WATCH_MS } from "./request.js";
 import { clearInterval, setInterval } from "./runtime.js";
 import { beforeThreadExit } from "./thread-exit.js";
 import { startTimeout } from "./timeout.js";
+import { CLIENT_VERSION, isOlder, isVersion } from "./version.js";
 import { warnOfZombies } from "./zombies.js";
 
 /** @import { Hello, Outcome, Refusal, RequestEvent, Warning } from "./protocol.js" */
@@ -34,8 +35,6 @@ export class Session {
     #listener;
     /** Keeps the listener from being collected while a request is open. @type {Listener | undefined} */
     #pinnedListener;
-    /** The requests that dlock knows. Release 0.5.0 does not list them. */
-    #ops = ["acquire"];
     #channel;
     #lastID = 0;
     /** @type {Map<number, Request>} */
@@ -117,10 +116,6 @@ export class Session {
         keepExitListenersLast();
         this.#ticker ??= setInterval(() => this.#tick(), WATCH_MS).unref();
         const send = () => {
-            if (!this.#ops.includes(operation.op)) {
-                request.wasNotSent(unknownOperation(this.#command, operation.op));
-                return;
-            }
             request.wasSent(timeoutMs);
             const members = [`"op":"${operation.op}"`, `"id":${id}`];
             if (fields !== "") members.push(fields);
@@ -264,9 +259,10 @@ export class Session {
     /** @param {Hello | Refusal} event */
     #receiveFirstEvent(event) {
         if (event.event === "error") return this.#fail(() => refusal(this.#command, event));
-        if (event.protocol !== VERSION) return this.#fail(() => wrongProtocol(this.#command));
+        const isHello = event.protocol === VERSION && isVersion(event.version);
+        if (!isHello) return this.#fail(() => wrongProtocol(this.#command));
+        if (isOlder(event.version, CLIENT_VERSION)) return this.#fail(() => tooOld(this.#command, event.version));
         this.#state = "ready";
-        this.#ops = event.ops ?? this.#ops;
         for (const send of this.#unsent.values()) send();
         this.#unsent.clear();
         this.#listener.deref()?.onHello(event);

@@ -2,11 +2,12 @@
 // Which dlock a project runs, if the option `dlock` names none.
 
 import assert from "node:assert/strict";
-import { cpSync, mkdirSync, readFileSync, realpathSync, renameSync, symlinkSync, writeFileSync } from "node:fs";
+import { cpSync, mkdirSync, readFileSync, realpathSync, renameSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import process from "node:process";
 import { fileURLToPath } from "node:url";
-import { DLOCK, IS_DENO, MODULE, run, storeTest } from "./support.js";
+import { CLIENT_VERSION } from "../src/version.js";
+import { DLOCK, IS_DENO, MODULE, run, sayHello, storeTest } from "./support.js";
 
 const PACKAGE = "swift-distributed-locks";
 const PLATFORM = `${PACKAGE}-${process.platform}-${process.arch}`;
@@ -25,7 +26,8 @@ class Project {
             cpSync(source, join(this.folder, "node_modules", PACKAGE, name), { recursive: true });
         }
         this.write("package.json", MANIFEST);
-        this.write(`node_modules/${PLATFORM}/package.json`, JSON.stringify({ name: PLATFORM, version: "0.6.0" }));
+        const platform = { name: PLATFORM, version: CLIENT_VERSION };
+        this.write(`node_modules/${PLATFORM}/package.json`, JSON.stringify(platform));
         this.addDlock(PACKAGED);
     }
 
@@ -35,12 +37,13 @@ class Project {
         writeFileSync(path, text, { mode: 0o700 });
     }
 
-    /** The real dlock, which claims this version, and notes that it has been chosen. */
-    addDlock(name, version = "0.6.0") {
+    /** The real dlock, which claims this version, and notes that it has been chosen. The client ignores its `hello`. */
+    addDlock(name, version = CLIENT_VERSION) {
         const lines = [
             "#!/bin/sh",
             `if [ "$1" = --version ]; then echo ${version}; exit; fi`,
             `echo ${name} >"${this.folder}/chosen"`,
+            sayHello({ version }),
             `PATH='${process.env.PATH}' exec "${DLOCK}" "$@"`,
         ];
         this.write(name, lines.join("\n"));
@@ -76,20 +79,18 @@ class Project {
 storeTest("the package's own dlock comes first, then that on PATH, then the packaged one", async (store) => {
     const project = new Project(store);
     assert.equal(await project.choice([PACKAGED]), PACKAGED);
-    project.addDlock(ON_PATH, "0.10.0");
+    project.addDlock(ON_PATH);
     assert.equal(await project.choice(["dlock", PACKAGED]), ON_PATH);
     project.addDlock(BESIDE);
     assert.equal(await project.choice(["dlock", BESIDE], { flags: ["--allow-read"] }), BESIDE);
 });
 
-storeTest("an old dlock is used only if there is no other", async (store) => {
+storeTest("an older dlock on PATH is skipped, and refused if there is no other", async (store) => {
     const project = new Project(store);
-    for (const version of ["0.4.0", "0.5.0"]) {
-        project.addDlock(ON_PATH, version);
-        assert.equal(await project.choice(["dlock", PACKAGED]), PACKAGED);
-    }
-    project.addDlock(PACKAGED, "0.5.0");
-    assert.equal(await project.choice(["dlock", PACKAGED]), ON_PATH);
+    project.addDlock(ON_PATH, "0.7.0");
+    assert.equal(await project.choice(["dlock", PACKAGED]), PACKAGED);
+    rmSync(join(project.folder, "node_modules", PLATFORM), { recursive: true });
+    assert.match(await project.choice(["dlock"]), /^The dlock on PATH is too old: it has version 0\.7\.0/);
 });
 
 storeTest("the packaged dlock is found through links, also in a workspace", async (store) => {
@@ -103,9 +104,10 @@ if (IS_DENO) {
         const project = new Project(store);
         const message = await project.choice([]);
         assert.ok(message.includes(`--allow-run=${project.folder}/${PACKAGED}.`), message);
-        project.addDlock(ON_PATH, "0.5.0");
-        assert.equal(await project.choice(["dlock"]), ON_PATH);
+        project.addDlock(ON_PATH, "0.7.0");
+        assert.equal(await project.choice(["dlock"]), message);
         project.addDlock(ON_PATH);
+        assert.equal(await project.choice(["dlock"]), ON_PATH);
         assert.equal(await project.choice([PACKAGED]), PACKAGED);
         assert.match(await project.choice([]), /--allow-run=dlock\./);
     });

@@ -61,7 +61,6 @@ storeTest("an aborted wait for a period leaves no mark and no lock", async (stor
     try {
         const waiting = locks.once("job", { perMs: 7 * DAY_MS, start, signal: controller.signal }, never);
         await until(() => events.length > 0);
-        // dlock sends it only to a client that sets DLOCK_SERVE_WAITING.
         assert.equal(events[0], "waiting");
         assert.equal(store.dlockSync("run", "--no-wait", "job", "--", "true"), 0);
         controller.abort(new RangeError());

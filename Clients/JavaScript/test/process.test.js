@@ -5,15 +5,15 @@ import { once } from "node:events";
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import process from "node:process";
 import { setTimeout as pause } from "node:timers/promises";
-import { blockUntil, DLOCK, IS_DENO, isGone, storeTest, until } from "./support.js";
+import { blockUntil, DLOCK, IS_DENO, isGone, sayHello, storeTest, until } from "./support.js";
 
 storeTest("a missing, old or foreign dlock says what to install", async (store) => {
     const fails = (dlock, message) => assert.rejects(store.client(dlock).acquire("a"), { name: "DlockError", message });
-    await fails(`${store.folder}/missing`, /Cannot start.*Install dlock 0\.5\.0/);
+    await fails(`${store.folder}/missing`, /Cannot start.*Install dlock/);
     await fails(store.script("exit 64"), /too old.*Install/);
     await fails(store.script("exit 3"), /status 3/);
     await fails(store.script("echo usage"), /does not speak.*Install/);
-    await fails(store.script(`echo '{"event":"hello","protocol":2}'`), /does not speak.*Install/);
+    await fails(store.script(sayHello({ protocol: 2 })), /does not speak.*Install/);
 });
 
 storeTest("a waiting program stays, and an idle one exits", async (store) => {
@@ -160,7 +160,7 @@ storeTest("a renewal behind a full pipe keeps the lock", async (store) => {
 
 storeTest("requests that exceed the pipe arrive whole and in order", async (store) => {
     const dlock = store.script(`
-        echo '{"event":"hello","protocol":1}'
+        ${sayHello()}
         echo $$ >"$0.pid"
         until [ -e "$0.go" ]; do sleep 0.02; done
         exec cat 3>&1 >"$0.input"`);

@@ -1,14 +1,14 @@
 // @ts-nocheck: tests pass wrong types on purpose.
-// `Locks.status` and `Locks.connect`, and the refusal of requests that an older dlock does not know.
+// `Locks.status` and `Locks.connect`.
 //
 // The client talks to a `dlock serve` child process in lines of JSON. `storeTest` gives each test a store in a
-// temporary folder. Some tests replace dlock by a script, whose first line, `hello`, lists the requests that it knows.
+// temporary folder. Some tests replace dlock by a script.
 
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { createServer } from "node:net";
 import process from "node:process";
-import { DLOCK, HELD, storeTest, until } from "./support.js";
+import { DLOCK, sayHello, storeTest, until } from "./support.js";
 
 storeTest("a status has the holders and waiters, with the types of JavaScript", async (store) => {
     const locks = store.client();
@@ -34,7 +34,7 @@ storeTest("a status of more than a megabyte arrives whole, with exact tokens", a
     const status = { holders: [{ token: "18446744073709551615", sequence: "7" }], waiters };
     const answer = store.file("answer", `${JSON.stringify({ event: "ended", id: 1, status })}\n`);
     const dlock = store.script(`
-        echo '{"event":"hello","protocol":1,"ops":["status"]}'
+        ${sayHello()}
         read -r request
         cat "${answer}" -`);
     assert.deepEqual(await store.client(dlock).status("a"), {
@@ -68,24 +68,4 @@ storeTest("connect gives up on a silent server, and a signal ends it and a statu
         server.close();
         for (const socket of sockets) socket.destroy();
     }
-});
-
-storeTest("an older dlock gets no new request, and its locks work", async (store) => {
-    // The script answers by request id. Only the third request, the acquire, may reach it, and gets a grant.
-    const { dlock, requests } = store.scriptedAnswers([[], [], [HELD], [], []], { hello: { version: "0.5.0" } });
-    const locks = store.warnedClient(dlock);
-    const refused = (call) => assert.rejects(call, { kind: "unsupported", message: /Install dlock 0.6.0 or later/ });
-    // The first three calls come before the hello.
-    const [, , token] = await Promise.all([
-        refused(locks.once("a", { each: "day" }, assert.fail)),
-        refused(locks.connect()),
-        locks.withLock("a", (lease) => lease.token),
-    ]);
-    await refused(locks.lead("a", assert.fail));
-    await refused(locks.status("a"));
-    await locks.close();
-    assert.equal(token, 1n);
-    const [acquire, ...rest] = requests();
-    assert.equal(acquire.op, "acquire");
-    assert.deepEqual(rest, [{ op: "release", id: 3 }]);
 });

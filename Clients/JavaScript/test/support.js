@@ -9,12 +9,12 @@ import process from "node:process";
 import { test } from "node:test";
 import { setTimeout as pause } from "node:timers/promises";
 import { Locks } from "../mod.js";
+import { CLIENT_VERSION } from "../src/version.js";
 
 export const DLOCK = process.env.DLOCK ?? "dlock";
 export const IS_DENO = "Deno" in globalThis;
 export const MODULE = new URL("../mod.js", import.meta.url);
 export const HELD = { event: "held", tokens: ["1"], guard_tokens: ["1"], reason: "expired" };
-const ALL_OPS = ["acquire", "release", "clock", "once", "lead", "status", "connect"];
 const WAIT_LIMIT_MS = 120_000;
 
 /** A store in a temporary folder, and its clients. */
@@ -55,7 +55,7 @@ class Fixture {
     /** A dlock that grants one request until `deadline`, runs `meanwhile`, and answers the release. */
     scriptedHold(deadline, meanwhile = "") {
         return this.script(`
-            echo '{"event":"hello","protocol":1}'
+            ${sayHello()}
             read -r request
             echo '{"event":"of_a_later_release","id":1}'
             echo '{"event":"held","id":1,"tokens":["1"],"guard_tokens":["1"],"deadline":${deadline},"reason":"expired"}'
@@ -72,7 +72,7 @@ class Fixture {
      * A dlock that answers the request with the id N by `answers[N - 1]`, and each release by `released`.
      * `requests()` returns what it has read.
      */
-    scriptedAnswers(answers, { hello = { ops: ALL_OPS }, released = {} } = {}) {
+    scriptedAnswers(answers, { hello = {}, released = {} } = {}) {
         const say = (event) => `echo '${JSON.stringify(event)}'`;
         const cases = answers.map((events, index) => {
             const id = index + 1;
@@ -82,7 +82,7 @@ class Fixture {
                 *'"id":${id}'[,}]*) ${answer} ;;`;
         });
         const dlock = this.script(`
-            ${say({ event: "hello", protocol: 1, ...hello })}
+            ${sayHello(hello)}
             while read -r request; do
                 echo "$request" >>"$0.input"
                 case $request in ${cases.join("")} esac
@@ -131,6 +131,11 @@ class Fixture {
         for (const locks of this.#clients) await locks.close();
         rmSync(this.folder, { recursive: true, force: true, maxRetries: 10 });
     }
+}
+
+/** The shell command with which a script that stands in for dlock greets the client. */
+export function sayHello(fields = {}) {
+    return `echo '${JSON.stringify({ event: "hello", protocol: 1, version: CLIENT_VERSION, ...fields })}'`;
 }
 
 export async function run(program, args, env = {}, cwd = new URL("..", import.meta.url)) {

@@ -3,13 +3,13 @@
 import assert from "node:assert/strict";
 import process from "node:process";
 import { Locks } from "../mod.js";
-import { DLOCK, HELD, storeTest } from "./support.js";
+import { DLOCK, HELD, sayHello, storeTest } from "./support.js";
 
 const WARNING = { event: "warning", message: "slow store" };
 
 storeTest("only a client with onWarning asks dlock for its warnings, and needs no permission for it", async (store) => {
     const dlock = store.script(`
-        echo '{"event":"hello","protocol":1,"ops":["connect"]}'
+        ${sayHello()}
         read -r request
         [ "$DLOCK_SERVE_WARNINGS" = 1 ] && echo '${JSON.stringify(WARNING)}'
         echo '{"event":"ended","id":1}'
@@ -48,7 +48,7 @@ const SHARED_WORK = [
 
 /** Makes each call twice in one program, on a new client each time. dlock's `hello` says if the store is the default. */
 async function warningsOf(store, calls, { url = "", isDefault = true } = {}) {
-    const hello = { ops: ["acquire", "once", "lead"], default_store: isDefault };
+    const hello = { default_store: isDefault };
     const { dlock } = store.scriptedAnswers([[HELD]], { hello });
     const statements = [...calls, ...calls].map((call) => `await new Locks(${url}).${call};`);
     const env = { PATH: `${store.folder}:${process.env.PATH}` };

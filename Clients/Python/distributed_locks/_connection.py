@@ -28,6 +28,7 @@ from ._log import current_log
 from ._process import current_process
 from ._program import Program
 from ._request import CHANNEL_CLOSED, Request
+from ._version import is_older_than_client
 
 # Both count a suspension of the machine: the first on Linux, the second on macOS.
 clock = partial(time.clock_gettime, getattr(time, "CLOCK_BOOTTIME", time.CLOCK_MONOTONIC))
@@ -61,7 +62,6 @@ class Connection:
         self.requests: dict[int, Request] = {}
         self.log = current_log()
         self.received_hello = False
-        self._ops = {"acquire"}  # dlock 0.5.0 lists none.
         self.uses_default_store = False
         self._session_seconds: float | None = None
         self.ready = False  # The monitor thread has sent the requests that waited for the child's `hello`.
@@ -103,8 +103,6 @@ class Connection:
             request.fail(LocksClosedError())
         elif self.failure is not None:
             request.fail(self.failure)
-        elif self.received_hello and request.op not in self._ops:
-            request.fail(self.program.lacks(request.op))
         elif self.channel.unsent_bytes > _MAX_UNSENT_BYTES:
             request.fail(DlockError("dlock does not read its requests. See whether its process is stopped."))
         else:
@@ -284,22 +282,15 @@ class Connection:
     def _handle_first_event(self, event: dict[str, Any]) -> None:
         if event["event"] == "error":
             self.fail(self.program.refusal(event))
-        elif event["event"] == "hello" and event["protocol"] == 1:
+        elif event["event"] != "hello" or event["protocol"] != 1:
+            raise ValueError("The greeting is unknown.")
+        elif is_older_than_client(event["version"]):
+            self.fail(self.program.too_old(event["version"]))
+        else:
             self.uses_default_store = event.get("default_store") is True
             self._session_seconds = event.get("session_seconds")
-            self._ops.update(event.get("ops") or ())
-            self._refuse_unknown_ops()
             self.received_hello = True
             self.wake_monitor()
-        else:
-            raise ValueError("The greeting is unknown.")
-
-    def _refuse_unknown_ops(self) -> None:
-        """Fails the requests that this dlock does not know. It would answer them without their id."""
-        for request in list(self.requests.values()):
-            if request.op not in self._ops:
-                request.fail(self.program.lacks(request.op))
-                self._forget(request)
 
     def flush(self) -> None:
         """The monitor thread sends what does not fit now."""

@@ -76,7 +76,7 @@ class AccessDeniedError(LockError):
 
 
 class InvalidRequestError(LockError):
-    """A name, an option or the URL is wrong (`invalid`), or the store or an older dlock cannot do it (`unsupported`)."""
+    """A name, an option or the URL is wrong (`invalid`), or the store cannot do it (`unsupported`)."""
 
     kind = "invalid"
 

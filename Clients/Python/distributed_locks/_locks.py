@@ -32,7 +32,7 @@ class Locks(Client):
 
     `url` is a store's URL or a folder; without it, dlock finds the store as for every command. `dlock` is the path of
     the program, which starts at the first request as a child process. The default is the one in the wheel, or else the
-    one on PATH.
+    one on PATH. If it is older than this client, each request raises DlockError.
 
     A relative folder starts at the working directory in which you create the `Locks`. Each new child reads
     `DLOCK_STORE`, the option `dlock` and the files that a URL names again, so write absolute paths there.

@@ -7,17 +7,19 @@ from __future__ import annotations
 
 import errno
 import os
+import shutil
 import subprocess
 import sys
 from typing import Any
 
 from ._channel import Channel
 from ._descriptor import DescriptorLost
-from ._errors import DlockError, LockError, cannot_open, error_from, unsupported
+from ._errors import DlockError, LockError, cannot_open, error_from
 from ._process import current_process, in_uwsgi_master
+from ._version import __version__
 
 _INSTALL = (
-    "Install the wheel of swift-distributed-locks, which contains dlock; or put dlock 0.5.0 or later on PATH; "
+    f"Install the wheel of swift-distributed-locks, which contains dlock; or put dlock {__version__} or later on PATH; "
     "or pass Locks(dlock=...)."
 )
 _EXHAUSTED = (errno.EAGAIN, errno.EMFILE, errno.ENFILE, errno.ENOMEM)
@@ -44,7 +46,6 @@ class Program:
         environment = dict(os.environ)
         if self._url is not None:
             environment["DLOCK_STORE"] = self._url
-        environment["DLOCK_SERVE_WAITING"] = "1"  # A request allows more time after the event `waiting`.
         # A uWSGI master has no thread that could read and log warnings, so there dlock writes them to standard error.
         environment.pop("DLOCK_SERVE_WARNINGS", None)
         if not in_uwsgi_master():
@@ -82,12 +83,9 @@ class Program:
     def unusable(self, problem: str) -> DlockError:
         return DlockError(f"{self._path} {problem}. {_INSTALL}")
 
-    def lacks(self, op: str) -> LockError:
-        """The error for a request that this dlock does not know."""
-        return unsupported(
-            f"{self._path} is too old for {op}(), which needs dlock 0.6.0 or later. Install the wheel of "
-            "swift-distributed-locks, which contains one; or put one on PATH; or pass Locks(dlock=...)."
-        )
+    def too_old(self, version: str) -> DlockError:
+        path = shutil.which(self._path) or self._path  # A service can have another PATH than its administrator.
+        return DlockError(f"{path} is too old: it has version {version}, and this client has {__version__}. {_INSTALL}")
 
     def exited_at_start(self, code: int) -> DlockError:
         if code == os.EX_USAGE:

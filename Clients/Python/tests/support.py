@@ -24,6 +24,7 @@ from unittest import mock
 from distributed_locks import Locks
 from distributed_locks._log import current_log
 from distributed_locks._monitor import running_monitors
+from distributed_locks._version import __version__
 
 DLOCK = os.environ.get("DLOCK", "dlock")
 # Seconds until a wait counts as a hang.
@@ -51,6 +52,12 @@ def outcome(call, *arguments, **options):
         return getattr(error, "reason", error.kind)
     return "ok"
 """
+
+
+def say_hello(**fields: object) -> str:
+    """The shell command with which a script that stands in for dlock greets the client."""
+    hello = {"event": "hello", "protocol": 1, "version": __version__, **fields}
+    return f"echo {shlex.quote(json.dumps(hello))}"
 
 
 def wait_until(condition):

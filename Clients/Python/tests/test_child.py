@@ -9,7 +9,7 @@ import os
 
 from distributed_locks import DlockError, LockLostError, Locks, LocksClosedError
 
-from .support import WAIT, LocksTest, exists, wait_until
+from .support import WAIT, LocksTest, exists, say_hello, wait_until
 
 
 class ChildTests(LocksTest):
@@ -18,7 +18,7 @@ class ChildTests(LocksTest):
             "cannot be started": self.folder / "missing",
             "too old": self.script("old", "exit 64"),
             "status 3": self.script("broken", "exit 3"),
-            "version 1": self.script("new", """echo '{"event":"hello","protocol":2}'"""),
+            "version 1": self.script("new", say_hello(protocol=2)),
             "does not speak": self.script("other", "echo Usage"),
         }
         for problem, program in programs.items():

@@ -15,6 +15,7 @@ from distributed_locks._monitor import MonitorThread
 from distributed_locks._operations import JobRequest
 from distributed_locks._program import Program
 from distributed_locks._request import Request, nothing
+from distributed_locks._version import __version__
 
 
 class ConnectionTests(unittest.TestCase):
@@ -28,7 +29,7 @@ class ConnectionTests(unittest.TestCase):
         self.addCleanup(self.connection.channel.close)
         self.monitor = MonitorThread(self.connection, on_close=nothing)
         self.submit()
-        self.emit("hello", protocol=1, ops=["acquire", "once"])
+        self.emit("hello", protocol=1, version=__version__)
         self.tick()
         self.emit("held", tokens=["1"], deadline=10)
         self.connection.read()

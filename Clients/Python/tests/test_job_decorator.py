@@ -15,7 +15,7 @@ from distributed_locks import InvalidRequestError, LockLostError, PeriodRun, Ski
 from distributed_locks._request import Request
 from distributed_locks.testing import simulate_loss
 
-from .support import DLOCK, LocksTest
+from .support import DLOCK, LocksTest, say_hello
 from .test_asyncio import for_ever, in_loop
 
 AT_LEAST_ONCE = {"slot": "1", "guarantee": "at_least_once"}
@@ -119,8 +119,8 @@ class JobDecoratorTests(LocksTest):
         self.assertEqual(self.sent_timeout(self.locks, **AT_LEAST_ONCE, timeout=0), 0)
 
     def test_a_session_timeout_replaces_the_lease(self):
-        hello = json.dumps({"event": "hello", "protocol": 1, "ops": ["once"], "session_seconds": 40})
-        locks = self.open(self.script("fake-hello", f'echo {shlex.quote(hello)}; exec {shlex.quote(DLOCK)} "$@"'))
+        hello = say_hello(session_seconds=40)
+        locks = self.open(self.script("fake-hello", f'{hello}; exec {shlex.quote(DLOCK)} "$@"'))
         # The first request is made before dlock has started.
         for _ in range(2):
             self.assertEqual(self.sent_timeout(locks, **AT_LEAST_ONCE, ttl=6), 45)

@@ -15,7 +15,7 @@ from unittest import mock
 from distributed_locks import DlockError, InvalidRequestError, LockError, Locks, LockTimeoutError
 from distributed_locks._channel import Channel
 
-from .support import DLOCK, LocksTest, recorded_warnings, wait_for_warnings
+from .support import DLOCK, LocksTest, recorded_warnings, say_hello, wait_for_warnings
 
 BRIEF = 0.01
 
@@ -209,8 +209,7 @@ class DefaultStoreTests(LocksTest):
 
     def warnings_of(self, arguments, *uses, is_default=True):
         """Each use gets a client. Its child's `hello` reports a default store if `is_default`, but it uses the test's folder."""
-        field = ',"default_store":true' if is_default else ""
-        hello = f"""echo '{{"event":"hello","protocol":1,"ops":["once","lead"]{field}}}'"""
+        hello = say_hello(default_store=True) if is_default else say_hello()
         dlock = self.script("fake-hello", f'{hello}; DLOCK_STORE={self.store} exec {DLOCK} "$@"')
         self.forget_warnings()
         with recorded_warnings() as caught:

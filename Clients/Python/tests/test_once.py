@@ -75,7 +75,7 @@ class OnceTests(LocksTest):
             while not apply.called:
                 await asyncio.sleep(0.01)
         _, event = apply.call_args.args
-        self.assertEqual(event["event"], "waiting")  # dlock sends it only to a client that sets DLOCK_SERVE_WAITING.
+        self.assertEqual(event["event"], "waiting")
         self.assertFalse(self.rival.status("a").held)
 
         task.cancel()
