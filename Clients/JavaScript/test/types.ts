@@ -1,6 +1,123 @@
 // Uses of the declarations that must compile. scripts/lint checks this file, and nothing runs it.
 
-import type { LastRun, OnceResult } from "../mod.js";
+import * as api from "../mod.js";
+import type { LastRun, Lease, OnceResult } from "../mod.js";
+
+const signal = AbortSignal.abort();
+
+["a", new Uint8Array(1), ["a", new Uint8Array(1)] as const] satisfies api.Names[];
+
+[
+    { timeoutMs: 1, ttlMs: 1, holdAtMostMs: 1, label: "a", signal },
+    { timeoutMs: undefined, label: undefined, signal: null },
+    { shared: true },
+    { permits: 2 },
+    { oneOf: ["a", "b"] as const, count: 2, pick: "first" },
+    { oneOf: ["a", "b"], pick: "random" },
+] satisfies api.LockOptions[];
+
+[
+    { guarantee: "at_most_once", timeoutMs: 1, ttlMs: 1, holdAtMostMs: 1, label: "a", signal },
+    { guarantee: "at_least_once" },
+] satisfies api.OnceOptions[];
+
+[{ each: "hour" }, { each: "day", zone: "UTC" }, { each: "week" }, { each: "month" }] satisfies api.CalendarOptions[];
+[{ perMs: 1 }, { perMs: 1, start: new Date(), label: "a" }] satisfies api.FixedPeriodOptions[];
+[{}, { ttlMs: 1, label: "a", signal }, { signal: null }] satisfies api.LeadOptions[];
+[{}, { signal }] satisfies api.StatusOptions[];
+[{}, { timeoutMs: 1, signal }] satisfies api.ConnectOptions[];
+[{}, { dlock: "path", onWarning: (message) => message satisfies string }] satisfies api.LocksOptions[];
+
+[
+    new api.Locks(),
+    new api.Locks("url"),
+    new api.Locks(new URL("redis://db1")),
+    new api.Locks(undefined, { dlock: "path" }),
+] satisfies AsyncDisposable[];
+
+export function lockRequests(locks: api.Locks, names: api.Names, options: api.LockOptions) {
+    locks.withLock(names, (lease) => lease.token) satisfies Promise<bigint>;
+    locks.withLock(names, options, (lease) => Promise.resolve(lease)) satisfies Promise<Lease>;
+    locks.withLock(names, undefined, () => "a") satisfies Promise<string>;
+    [locks.acquire(names), locks.acquire(names, options)] satisfies Promise<Lease>[];
+    [locks.tryAcquire(names), locks.tryAcquire(names, { shared: true })] satisfies Promise<Lease | null>[];
+}
+
+export function jobRequests(locks: api.Locks, period: api.PeriodOptions, either: api.PeriodOptions | api.SlotOptions) {
+    locks.once("a", period, (run) => Promise.resolve(run)) satisfies Promise<OnceResult<api.PeriodRun>>;
+    locks.once("a", { slot: "v1", timeoutMs: Infinity }, (run) => run) satisfies Promise<OnceResult<api.Run>>;
+    locks.once("a", either, (run) => run.token) satisfies Promise<OnceResult<bigint>>;
+}
+
+export function otherRequests(locks: api.Locks, name: api.Name) {
+    locks.lead(name, (term) => term.token) satisfies Promise<bigint>;
+    locks.lead(name, { signal }, (term) => Promise.resolve(term)) satisfies Promise<Lease>;
+    locks.lead(name, undefined, () => "a") satisfies Promise<string>;
+    [locks.status(name), locks.status(name, { signal })] satisfies Promise<api.LockStatus>[];
+    [locks.connect(), locks.connect({ signal }), locks.close()] satisfies Promise<void>[];
+    api.simulateLoss(locks, name) satisfies void;
+}
+
+export function leaseMembers(lease: Lease, run: api.PeriodRun) {
+    lease satisfies AsyncDisposable;
+    [lease.token, lease.guardToken, ...lease.tokens] satisfies bigint[];
+    lease.resource satisfies string | undefined;
+    lease.resources satisfies readonly string[];
+    lease.signal satisfies AbortSignal;
+    lease.check satisfies () => void;
+    lease.release satisfies () => Promise<void>;
+    lease.releasePending satisfies boolean | undefined;
+    run satisfies api.Run & Lease;
+    [run.periodStart, run.periodEnd] satisfies Date[];
+}
+
+export function statusMembers(status: api.LockStatus) {
+    status.name satisfies string;
+    status.held satisfies boolean;
+    [...status.holders, ...status.waiters] satisfies api.Participant[];
+    status.server satisfies string | undefined;
+    status.lastRun satisfies LastRun | undefined;
+}
+
+export function participantMembers(who: api.Participant) {
+    who.mode satisfies string;
+    who.wantedResources satisfies readonly string[] | undefined;
+    [who.host, who.label, who.user, who.resource, who.owner] satisfies (string | undefined)[];
+    [who.pid, who.permits, who.wantedCount, who.guardedBy] satisfies (number | undefined)[];
+    [who.heldMs, who.waitingMs, who.remainingMs] satisfies (number | undefined)[];
+    [who.token, who.sequence] satisfies (bigint | undefined)[];
+    [who.heldSince, who.waitingSince] satisfies (Date | undefined)[];
+    [who.goesNext, who.paused, who.hold] satisfies (boolean | undefined)[];
+}
+
+export function lastRunMembers(run: LastRun) {
+    [run.slot, run.state] satisfies string[];
+    [run.host, run.label] satisfies (string | undefined)[];
+    [run.exitCode, run.pid] satisfies (number | undefined)[];
+    run.began satisfies Date;
+    run.ended satisfies Date | undefined;
+}
+
+[
+    new api.AccessDeniedError("kind", "message"),
+    new api.DlockError("message"),
+    new api.InvalidRequestError("kind", "message"),
+    new api.LockBusyError("kind", "message"),
+    new api.LockError("kind", "message"),
+    new api.LockLostError("reason", "message"),
+    new api.LockReleasedError(),
+    new api.LocksClosedError(),
+    new api.LockTimeoutError("kind", "message"),
+    new api.RunNotRecordedError("kind", "message"),
+    new api.StoreError("kind", "message"),
+] satisfies api.LockError[];
+
+export function errorMembers(error: api.LockError, loss: api.LockLostError, invalid: api.InvalidRequestError) {
+    error satisfies Error;
+    [error.kind, loss.reason] satisfies string[];
+    error.lockName satisfies api.Names | undefined;
+    invalid.reason satisfies string | undefined;
+}
 
 export function readWithoutNarrowing(result: OnceResult<number>) {
     result.reason satisfies "already_done" | "busy" | undefined;
