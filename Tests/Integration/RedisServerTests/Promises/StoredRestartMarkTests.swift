@@ -8,7 +8,7 @@ import Testing
 
 /// The restart marks that earlier versions of `dlock` have left: see `Tests/StoredData`.
 @Suite struct StoredRestartMarkTests {
-    private static let commits = ["1b66d32", "bfcbb10", "4bc79b9"]
+    private static let commits = ["1b66d32", "bfcbb10", "4bc79b9", "319bdd0"]
 
     @Test(arguments: commits)
     func `The grace counts from the stored mark`(_ commit: String) async throws {

@@ -28,6 +28,7 @@ import Testing
     /// The name of the machine that each commit's nodes were written on.
     private static let hosts = [
         "712338d": "vm", "8d17889": "build-1", "1b66d32": "build-1", "bfcbb10": "build-1", "4bc79b9": "build-1",
+        "319bdd0": "build-1",
     ]
 
     /// Runs a body on the nodes that were below `root`, by default the name of the recipe.

@@ -7,7 +7,7 @@ import Testing
 /// What `Tests/StoredData/scene.py` has left in a store, and what the `dlock` that wrote it showed.
 package struct StoredScene: Sendable {
     /// The commits that have written the scene.
-    package static let commits = ["8d17889", "1b66d32", "bfcbb10", "4bc79b9"]
+    package static let commits = ["8d17889", "1b66d32", "bfcbb10", "4bc79b9", "319bdd0"]
 
     /// The folder below `Tests/StoredData`, for example `8d17889/redis`.
     package let folder: String
