@@ -101,8 +101,6 @@ let modules: [Target] = [
             .tracing,
         ]
     ),
-    // The former home of the file store, for programs that import it.
-    module("FileLocks", ["DistributedLocks"]),
     module("DistributedLocksTesting", ["DistributedLocks", .heap]),
     // The record of what users of locks saw, and its checker; apart, since `dlock bench` has it, too.
     module("HistoryChecking", ["DistributedLocks"]),
@@ -267,16 +265,6 @@ let serverStoreTests: [Target] = [
     portable("LockStoresTests", ["DLockCommands", "LockStores", "RedisLocks", "TestSupport", .configuration]),
     portable("NetworkSupportTests", ["NetworkTestSupport", "RedisLocks", .nioSSL]),
     portable("PostgresLocksTests", ["NetworkTestSupport", "PostgresLocks"]),
-    // The programs that the documentation of former versions showed. They use deprecated names on purpose.
-    portable(
-        "PromiseTests",
-        [
-            "DistributedLocksTesting", "FileLocks", "HistoryChecking", "KubernetesLocks", "LockStores", "PostgresLocks",
-            "RedisLocks", "ZooKeeperLocks", .logging, .serviceLifecycle,
-        ],
-        settings: warningsAreErrors
-            ? warnings + [.treatWarning("DeprecatedDeclaration", as: .warning)] : [.unsafeFlags(["-suppress-warnings"])]
-    ),
     portable("RedisLocksTests", ["RedisTestSupport"], corpus: "RESP/Corpus"),
     portable("ZooKeeperLocksTests", ["DLockCommands", "ZooKeeperFake"], corpus: "Jute/Corpus"),
 
@@ -291,11 +279,7 @@ let serverStoreTests: [Target] = [
 /// What only `scripts/test` builds. It needs Linux, servers or a long time.
 let integrationTests: [Target] = [
     tests("Integration/AllStoresTests", ["RedisFake", "ServerSupport", .nioSSL]),
-    tests(
-        "Integration/DLockProcessTests",
-        ["Examples", "ServerSupport"],
-        exclude: ["Promises/Examples", "Promises/Lists"]
-    ),
+    tests("Integration/DLockProcessTests", ["Examples", "ServerSupport"]),
     tests("Integration/FileProcessTests", ["ServerSupport"]),
     tests("Integration/KubernetesServerTests", ["KubernetesFake", "ServerSupport"]),
     tests("Integration/PostgresServerTests", ["ServerSupport", .product("InMemoryLogging", of: "swift-log")]),
@@ -343,7 +327,6 @@ let package = Package(
     platforms: [.macOS(.v15), .iOS(.v18), .tvOS(.v18), .watchOS(.v11), .visionOS(.v2)],
     products: [
         .library(name: "DistributedLocks", targets: ["DistributedLocks"]),
-        .library(name: "FileLocks", targets: ["FileLocks"]),
         .library(name: "DistributedLocksTesting", targets: ["DistributedLocksTesting", "HistoryChecking"]),
         .library(name: "KubernetesLocks", targets: ["KubernetesLocks"]),
         .library(name: "LockStores", targets: ["LockStores"]),

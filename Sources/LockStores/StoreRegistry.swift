@@ -27,7 +27,7 @@ public struct StoreRegistry: Sendable {
     package var recognizedKinds: [StoreKind] { kinds + disabledStores.map(\.placeholder) }
 
     /// The environment variables that passwords are taken from.
-    public var passwordVariables: [String] { kinds.compactMap(\.passwordVariable) }
+    package var passwordVariables: [String] { kinds.compactMap(\.passwordVariable) }
 
     /// The kind of store whose URLs begin like `text`; `nil` for paths and texts that are not known.
     public func kind(of text: String) -> StoreKind? {

@@ -29,8 +29,7 @@ build_with_checks() {
     # shellcheck disable=SC2094  # The log is meant to be read while it is written.
     if DISTRIBUTED_LOCKS_CHECK=1 swift build "${native[@]}" --scratch-path "$folder" "$@" 3>&1 >"$log" 2>&1 |
         report_progress "$log" >&2; then
-        # The programs of released versions use deprecated names.
-        grep -a '^/.*: warning: ' "$log" | grep -av /PromiseTests/ | sort -u >&2 || true
+        grep -a '^/.*: warning: ' "$log" | sort -u >&2 || true
         return 0
     fi
     grep -a -A 6 'error:' "$log" >&2 || tail -n 30 "$log" >&2

@@ -10,8 +10,8 @@ import subprocess
 import sys
 from collections import Counter
 
-# Copies of former versions name the pages of their time, and the test of this script names pages that do not exist.
-UNCHECKED = ("Tests/Portable/PromiseTests", "Tests/StoredData", "*/Promises/*", "scripts/lib/site/site_test.py")
+# Stored data names the pages of its time, and the test of this script names pages that do not exist.
+UNCHECKED = ("Tests/StoredData", "scripts/lib/site/site_test.py")
 
 LINK = re.compile(r"\]\(([^)\s]+)\)|^\[[^]]+\]: (\S+)$", re.MULTILINE)
 # Outside the pages, a link is a path from the root of the repository, perhaps with an anchor.

@@ -4,14 +4,12 @@
 
 # In the order in which they run. The steps in a chroot come last, since they share no build with the others.
 list_steps() {
-    local released
     printf '%s\n' sanitizers thread-sanitizer core order-server pgpool slow-failover
     # The step `simulations` replaces two parts.
     python3 -B scripts/lib/parts.py --list | grep -v 'simulation$' | sed 's/^/part-/'
     printf '%s\n' chaos chaos-grid fuzz optimized simulations
     printf 'seeds-%s\n' redis zookeeper kubernetes
-    for released in Tests/API/promised/*/; do echo "version-$(basename "$released")"; done
-    printf '%s\n' minimum-versions packages static-dlock benchmarks current-linux oldest-swift emulated-arm
+    printf '%s\n' versions minimum-versions packages static-dlock benchmarks current-linux oldest-swift emulated-arm
 }
 
 # run_step NAME
@@ -22,7 +20,7 @@ run_step() {
     case "$1" in
         sanitizers) DLOCK_SOAK=1 scripts/sanitizers ;;
         thread-sanitizer | chaos | fuzz | optimized) "scripts/$1" ;;
-        minimum-versions | current-linux | oldest-swift | emulated-arm) "scripts/$1" ;;
+        versions | minimum-versions | current-linux | oldest-swift | emulated-arm) "scripts/$1" ;;
         # The step part-portable runs the same tests at the larger sizes.
         core) scripts/test --core ;;
         order-server) try_order_server ;;
@@ -32,7 +30,6 @@ run_step() {
         chaos-grid) scripts/chaos grid ;;
         simulations) run_simulations ;;
         seeds-*) scripts/seeds "${1#seeds-}" ;;
-        version-*) scripts/versions "${1#version-}" ;;
         packages) try_packages ;;
         static-dlock) test_static_dlock ;;
         benchmarks) try_benchmarks ;;

@@ -3,8 +3,7 @@
 """Checks how the sources are laid out; prints what is wrong and exits with 1, or says nothing.
 
 * No circle between the folders of a module, nor between modules: if a folder uses a type of another one, that one (and what it
-  uses in turn) uses none of the first. Found by the names of types that are declared at the top level of a file; a former name in a
-  folder `Deprecated` may be that of a type inside another one.
+  uses in turn) uses none of the first. Found by the names of types that are declared at the top level of a file.
 * No circle between the C files of a module, found by the functions that they define and call.
 * No file declares types that nothing else uses, unless they are public.
 """
@@ -60,7 +59,7 @@ class Module:
                 homes = {self.room(home, depth) for home in self.declared.get(word, set())}
                 if room in homes:
                     continue
-                for other in homes - {"Deprecated"}:
+                for other in homes:
                     if "" not in (room, other) and not nested(room, other):
                         example = f"{path.relative_to(self.folder)} uses {word}"
                         result.setdefault(room, {}).setdefault(other, example)

@@ -5,10 +5,8 @@ public struct NamedStore: Sendable {
     /// The URL in full, without a password: another process with the same files and environment variables finds the
     /// same store with it.
     public let url: String
-    /// Whether the password is written in the URL, and so visible to every reader of the URL.
-    public let hasWrittenPassword: Bool
-    /// Whether the store has not been created yet, so that it holds no locks.
-    public let isMissing: @Sendable () -> Bool
+    package let hasWrittenPassword: Bool
+    package let isMissing: @Sendable () -> Bool
     /// Opens the store. Each call opens another client of it.
     public let open: @Sendable (Logger) throws(LockError) -> any LockStore
     /// The checks that this kind of store has for ``diagnose(_:)``; `nil` if it has none of its own.
@@ -19,6 +17,12 @@ public struct NamedStore: Sendable {
     package var warnings: [String] = []
 
     /// Describes a store.
+    ///
+    /// - Parameters:
+    ///   - url: The URL in full, without a password.
+    ///   - hasWrittenPassword: Whether the password is written in the user's URL, and so visible to its readers.
+    ///   - isMissing: Whether the store has not been created yet, so that it holds no locks.
+    ///   - open: Opens a new client of the store.
     public init(
         url: String,
         hasWrittenPassword: Bool = false,

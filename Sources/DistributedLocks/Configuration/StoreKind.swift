@@ -28,11 +28,8 @@ public struct StoreKind: Sendable {
     public let example: String
     /// The options that the URL can have after the question mark.
     public var options: [StoreOption] { makeOptions() }
-    /// The environment variable that the password is taken from if a URL names none; `nil` for stores without
-    /// passwords.
-    public let passwordVariable: String?
-    /// Whether the locks are seen by this process alone.
-    public let isWithinProcess: Bool
+    package let passwordVariable: String?
+    package let isWithinProcess: Bool
     /// Reads a URL with one of the schemes. Nothing is opened.
     public let read: @Sendable (String, @escaping Environment) throws(LockError) -> NamedStore
     /// Whether ``read`` takes a text that has none of the schemes.
@@ -41,6 +38,17 @@ public struct StoreKind: Sendable {
     private let makeOptions: @Sendable () -> [StoreOption]
 
     /// Describes a kind of store.
+    ///
+    /// - Parameters:
+    ///   - name: The name of the kind of store.
+    ///   - schemes: The schemes of its URLs, in lower case and without the colon.
+    ///   - forms: How its URLs look.
+    ///   - example: The shortest URL, for messages.
+    ///   - options: The options that its URLs can have.
+    ///   - passwordVariable: The environment variable that the password is taken from if a URL names none; `nil` for
+    ///     stores without passwords.
+    ///   - isWithinProcess: Whether the locks are seen by this process alone.
+    ///   - read: Reads a URL with one of the schemes. Nothing is opened.
     public init(
         name: String,
         schemes: [String],

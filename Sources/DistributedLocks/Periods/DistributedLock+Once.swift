@@ -57,7 +57,6 @@ extension DistributedLock {
     /// }
     /// ```
     @discardableResult
-    @_disfavoredOverload  // A function that fits both forms gets only the lease.
     public func once<Value: Sendable>(
         per period: Duration,
         from start: UnixTime = UnixTime(microseconds: 0),
@@ -110,7 +109,6 @@ extension DistributedLock {
     /// }
     /// ```
     @discardableResult
-    @_disfavoredOverload  // A function that fits both forms gets only the lease.
     public func once<Value: Sendable>(
         each period: CalendarPeriod,
         zone: String = "UTC",

@@ -18,13 +18,11 @@ public struct JobPeriod: Sendable {
     /// Describes a period whose date is that of a time zone, for example in a test of a job's body.
     ///
     /// - Throws: ``LockError/invalid(_:)`` for a zone that is not in the system's time zone database.
-    @_disfavoredOverload  // So that `JobPeriod.init` still names the form without a zone.
     public init(start: UnixTime, end: UnixTime, zone: String) throws(LockError) {
         let offset = try ZoneDatabase.system.rules(of: zone).offset(at: start)
         self.init(start: start, end: end, secondsFromUTC: offset)
     }
 
-    @_disfavoredOverload
     init(start: UnixTime, end: UnixTime, secondsFromUTC: Int64) {
         self.start = start
         self.end = end

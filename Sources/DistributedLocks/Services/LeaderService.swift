@@ -52,7 +52,6 @@ public struct LeaderService: Service {
     /// - Parameters:
     ///   - election: The election to campaign in.
     ///   - makeService: Makes the service of a term. It must be a new one, since most services can run only once.
-    @_disfavoredOverload  // `LeaderService.init` alone means the form with a body.
     public init(
         eachTermOf election: Election,
         makeService: @escaping @isolated(any) @Sendable (Leadership) async throws -> any Service

@@ -51,7 +51,6 @@ public struct PeriodicJobService: Service {
     /// - Throws: ``LockError/invalid(_:)`` for an unknown zone, a time out of range, an hourly job with a time, or a
     ///   lock that is not exclusive; ``LockError/unsupported(store:feature:)`` for a store without
     ///   ``StoreCapabilities/keepsNotes``.
-    @_disfavoredOverload  // A function that fits both forms gets only the lease.
     public init(
         _ lock: DistributedLock,
         each period: CalendarPeriod,
@@ -69,20 +68,7 @@ public struct PeriodicJobService: Service {
     public init(
         _ lock: DistributedLock,
         each period: CalendarPeriod,
-        zone: String = "UTC",
-        guarantee: OnceGuarantee = .atMostOnce,
-        _ body: @escaping @isolated(any) @Sendable (Lease) async throws -> Void
-    ) throws(LockError) {
-        try self.init(lock, each: period, zone: zone, guarantee: guarantee) { lease, _ in try await body(lease) }
-    }
-
-    /// Makes a job with a time of day, whose body takes only the lease.
-    ///
-    /// - Throws: As the form whose body also takes a ``JobPeriod``.
-    public init(
-        _ lock: DistributedLock,
-        each period: CalendarPeriod,
-        at time: TimeOfDay,
+        at time: TimeOfDay? = nil,
         zone: String = "UTC",
         guarantee: OnceGuarantee = .atMostOnce,
         _ body: @escaping @isolated(any) @Sendable (Lease) async throws -> Void
@@ -102,7 +88,6 @@ public struct PeriodicJobService: Service {
     ///   - body: The work, with the period that it counts for. It is cancelled when its lease is lost.
     /// - Throws: ``LockError/invalid(_:)`` for a period out of range, or a lock that is not exclusive;
     ///   ``LockError/unsupported(store:feature:)`` for a store without ``StoreCapabilities/keepsNotes``.
-    @_disfavoredOverload  // The name `init(_:per:from:guarantee:_:)` alone means the form without a period.
     public init(
         _ lock: DistributedLock,
         per period: Duration,

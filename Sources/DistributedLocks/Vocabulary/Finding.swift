@@ -60,7 +60,7 @@ extension Finding.Check {
 
 extension [Finding] {
     /// Whether no finding is `unfit`. Warnings do not count.
-    public var isFit: Bool { !contains { $0.verdict == .unfit } }
+    package var isFit: Bool { !contains { $0.verdict == .unfit } }
 
     /// The same findings, about one of several servers; as they are without one.
     package func about(_ server: String?) -> [Finding] {

@@ -10,7 +10,7 @@ extension RedisConfiguration {
     /// - `redis+sentinel://[user[:password]@]sentinel[:port][,…]/name[/database][?…]`, and `rediss+sentinel://`
     /// - `redis+cluster://[user[:password]@]node[:port][,…][/database][?…]`, and `rediss+cluster://`
     ///
-    /// `valkey` and `valkeys` may stand for `redis` and `rediss`. ``urlOptions`` lists the options. Durations are
+    /// `valkey` and `valkeys` may stand for `redis` and `rediss`. `dlock stores redis` lists the options. Durations are
     /// written `500ms`, `5s`, `1m`. Reserved characters are percent-encoded, such as `%40`.
     ///
     /// - Parameter url: The URL.
@@ -45,7 +45,7 @@ extension RedisConfiguration {
     }
 
     /// The options in the query of a URL.
-    public static var urlOptions: [StoreOption] { options.map(\.option) }
+    package static var urlOptions: [StoreOption] { options.map(\.option) }
 
     /// The location, for messages and metrics: `redis://db1:6379/2`, `rediss://db1:6379,db2:6379`,
     /// `redis+unix:///run/redis.sock`. No user, password or options.
@@ -55,7 +55,7 @@ extension RedisConfiguration {
     ///
     /// The user and all options are in it, with where the password is found if that is a file or variable. ``limits``
     /// and disabled verification cannot be written in a URL.
-    public var publicURL: String { place(user: userPart) + query }
+    package var publicURL: String { place(user: userPart) + query }
 
     private func place(user: String) -> String {
         if case .unixSocket(let path) = addresses.first {

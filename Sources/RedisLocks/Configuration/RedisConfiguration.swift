@@ -47,9 +47,9 @@ public struct RedisConfiguration: Hashable, Sendable {
     public var limits = RedisLimits()
 
     /// The longest ``keyPrefix``, in bytes of UTF-8.
-    public static let maximumPrefixLength = 256
+    static let maximumPrefixLength = 256
     /// The longest ``clientName``, in bytes.
-    public static let maximumClientNameLength = 256
+    static let maximumClientNameLength = 256
 
     /// Makes a configuration; all other settings have their defaults.
     public init(addresses: [RedisAddress] = [.host("localhost", port: RedisAddress.defaultPort)]) {
@@ -68,7 +68,7 @@ public struct RedisConfiguration: Hashable, Sendable {
     /// Checks the configuration without contacting a server and without reading files.
     ///
     /// - Throws: `LockError.invalid` with the mistake and its remedy.
-    public func validate() throws(LockError) {
+    package func validate() throws(LockError) {
         try validateServers()
         try validateSocket()
         try validateOptions()

@@ -7,7 +7,7 @@ extension ZooKeeperConfiguration {
     /// - `zookeeper://[user[:password]@]host[:port][,host[:port]…][/path][?option=value&…]`
     /// - `zookeepers://…`: the same with TLS
     ///
-    /// The path is the ``chroot``. ``urlOptions`` lists the options. Durations are written `500ms`, `5s`, `1m`.
+    /// The path is the ``chroot``. `dlock stores zookeeper` lists the options. Durations are written `500ms`, `5s`, `1m`.
     /// Reserved characters are percent-encoded, such as `%40`.
     ///
     /// - Parameter url: The URL.
@@ -29,7 +29,7 @@ extension ZooKeeperConfiguration {
         fallbackPasswordVariable: String?,
         environment: ((String) -> String?)? = nil
     ) throws(LockError) {
-        let parts = try ServerURL<Self>(Self.withPresentOptions(url))
+        let parts = try ServerURL<Self>(url)
         let isEncrypted = parts.scheme == "zookeepers"
         let port = isEncrypted ? ZooKeeperAddress.defaultTLSPort : ZooKeeperAddress.defaultPort
         self.init(addresses: try parts.hosts(port: port).map { ZooKeeperAddress(host: $0.host, port: $0.port) })
@@ -40,7 +40,7 @@ extension ZooKeeperConfiguration {
     }
 
     /// The options in the query of a URL.
-    public static var urlOptions: [StoreOption] { options.map(\.option) }
+    package static var urlOptions: [StoreOption] { options.map(\.option) }
 
     /// The location, for messages and metrics: `zookeeper://zk1:2181,zk2:2181/locks`. No user, password or options.
     public var label: String { place(user: "") }
@@ -49,7 +49,7 @@ extension ZooKeeperConfiguration {
     ///
     /// The user and all options are in it, with where the password is found if that is a file or variable. Disabled
     /// verification cannot be written in a URL, and of the ``limits`` only ``ZooKeeperLimits/sessionBytes`` can.
-    public var publicURL: String { place(user: userPart) + query }
+    package var publicURL: String { place(user: userPart) + query }
 
     private func place(user: String) -> String { hostsURL(user: user) + PercentCoding.encode(chroot, also: "/") }
 

@@ -55,7 +55,7 @@ public struct ZooKeeperConfiguration: Hashable, Sendable {
     /// Checks the configuration without contacting a server and without reading files.
     ///
     /// - Throws: `LockError.invalid` with the mistake and its remedy.
-    public func validate() throws(LockError) {
+    package func validate() throws(LockError) {
         try validateServers()
         try ZooKeeperPath.validate(chroot: chroot)
         try validateOptions()

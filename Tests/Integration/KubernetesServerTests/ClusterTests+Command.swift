@@ -54,12 +54,12 @@ extension ClusterTests {
         #expect(end.exitCode == 0 && end.output == "job 1\ndeploy 5\n1\n2\n0,1\ngpu: 2 resources taken\n", "\(end)")
     }
 
-    @Test func `Every promised member of the JSON output exists on Kubernetes`() async throws {
+    @Test func `The members of the JSON output are those listed on Kubernetes`() async throws {
         let tool = try await pod(in: TestNamespace())
         var lines = try await tool.lockFields(in: "Kubernetes")
         lines.formUnion(try await tool.sequenceFields(in: "Kubernetes"))
         lines.formUnion(try await tool.serverFields(in: "Kubernetes"))
-        try PromisedList.kubernetesJSON.expect(in: lines)
+        try InterfaceList.kubernetesJSON.expect(lines)
     }
 
     /// The server must accept all 12 objects of the example manifests without a warning.

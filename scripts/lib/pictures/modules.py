@@ -13,7 +13,7 @@ ROWS = (
     (("RedisLocks", "Redis, Valkey"), ("ZooKeeperLocks", "ensembles"), ("PostgresLocks", "PostgreSQL"), ("KubernetesLocks", "Leases")),
     (("CRedisScripts", "the Lua, embedded"), ("CPostgresSchema", "the SQL, embedded")),
     (("NetworkSupport", "URLs, TLS, connections"), ("HistoryChecking", "what users saw")),
-    (("DistributedLocksTesting", "time, faults, simulation"), ("FileLocks", "former home of the file store")),
+    (("DistributedLocksTesting", "time, faults, simulation"),),
     (("DistributedLocks", "locks, leases, elections; the stores of one process and of one machine"),),
     (("SystemCLibrary", "Glibc, Musl or Darwin"), ("CDLockThreads", "threads, alarms")),
 )

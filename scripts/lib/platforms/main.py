@@ -57,9 +57,7 @@ def check(compiler: Compiler, module: plan.Module) -> list[str]:
         words.append(compiler.source(path))
     if not checks_all and "-primary-file" not in words:
         return []
-    found = compiler.swift("-typecheck", "-module-name", module.name, *words)
-    may_be_deprecated = "DeprecatedDeclaration" in module.options
-    return [line for line in found if not (may_be_deprecated and re.search("warning: .*(deprecated|renamed)", line))]
+    return compiler.swift("-typecheck", "-module-name", module.name, *words)
 
 
 def main() -> int:

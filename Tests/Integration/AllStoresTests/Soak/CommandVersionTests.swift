@@ -9,11 +9,9 @@ import Testing
     .enabled(if: EarlierVersion.program != nil, "scripts/versions names an earlier program")
 )
 struct CommandVersionTests {
-    @Test(.enabled(if: EarlierVersion.hasPostgres, "pools came with 0.2.0"), arguments: TestedStore.allCases)
+    @Test(arguments: TestedStore.allCases)
     func `Pool clients of both versions exclude each other, and are served in order`(_ store: TestedStore) async throws
     {
-        // That store came with 0.3.0.
-        guard store != .kubernetes || EarlierVersion.hasKubernetes else { return }
         let programs = ["'\(try #require(EarlierVersion.program))' run", "dlock run", "dlock run --count 2"]
         try await store.with { tool in
             let work =
@@ -41,7 +39,7 @@ struct CommandVersionTests {
         }
     }
 
-    @Test(.enabled(if: EarlierVersion.hasKubernetes, "sequences came with 0.3.0"), arguments: TestedStore.allCases)
+    @Test(arguments: TestedStore.allCases)
     func `Both versions keep one sequence and one history`(_ store: TestedStore) async throws {
         let programs = [try #require(EarlierVersion.program), CommandLineTool.path]
         try await store.with { tool in

@@ -3,7 +3,7 @@ import Testing
 @testable import ServerSupport
 
 /// See `scripts/versions`.
-@Suite(.serialized, .enabled(if: EarlierVersion.hasKubernetes, "scripts/versions names a program with Kubernetes"))
+@Suite(.serialized, .enabled(if: EarlierVersion.program != nil, "scripts/versions names an earlier program"))
 struct KubernetesVersionTests {
     @Test(arguments: VersionContest.Crowd.allCases)
     func `Processes of an earlier version and of this one share a namespace fairly`(_ crowd: VersionContest.Crowd)

@@ -4,7 +4,7 @@ import Testing
 @testable import ServerSupport
 
 /// See `scripts/versions`.
-@Suite(.serialized, .enabled(if: EarlierVersion.hasPostgres, "scripts/versions names a program with PostgreSQL"))
+@Suite(.serialized, .enabled(if: EarlierVersion.program != nil, "scripts/versions names an earlier program"))
 struct PostgresVersionTests {
     @Test(arguments: VersionContest.Crowd.allCases)
     func `Both versions share a database fairly before, during and after its upgrade`(_ crowd: VersionContest.Crowd)

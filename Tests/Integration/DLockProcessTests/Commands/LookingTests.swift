@@ -84,6 +84,15 @@ import Testing
         }
     }
 
+    /// `clients` is the expected number in each of the three scenarios of `dlock bench`.
+    @Test(arguments: [("5", [1, 5, 5]), ("1", [1, 1, 2])])
+    func `The benchmark takes one number of clients for all scenarios`(_ number: String, _ clients: [Int]) async throws
+    {
+        let bench = try await tool.run("bench", "--clients", number, "--duration", "10ms", "--json")
+        #expect(bench.exitCode == 0, "\(bench.errors)")
+        #expect(try bench.jsonLines().map { $0["clients"] as? Int } == clients)
+    }
+
     @Test(arguments: ["scoped", "yielding", "fresh"])
     func `The benchmark measures withLock, and a new name for each lock`(_ scenario: String) async throws {
         let finished = try await tool.run("bench", "--json", "--scenario", scenario, "--duration", "300ms")

@@ -6,13 +6,6 @@ import Testing
 
 /// The files in `Examples` that use the command, run as they are, with scripts that only write down that they ran.
 @Suite(.timeLimit(.minutes(10))) struct ShellExamplesTests {
-    /// Today's examples, and those of released versions.
-    private static let folders =
-        ["Examples"]
-        + ["30a6b18", "4e0df35", "8d17889", "1b66d32", "bfcbb10"].map {
-            "Tests/Integration/DLockProcessTests/Promises/Examples/\($0)"
-        }
-
     /// Begins a script in an empty folder in which all scripts of the examples exist.
     private static let preparation = """
         folder=$(mktemp -d) && cd "$folder" && trap 'rm -r "$folder"' EXIT
@@ -22,25 +15,23 @@ import Testing
 
         """
 
-    @Test(arguments: folders, [("", 0, "build\nupload\nswitch\n"), ("printf 'exit 3' >upload.sh; ", 3, "build\n")])
+    @Test(arguments: [("", 0, "build\nupload\nswitch\n"), ("printf 'exit 3' >upload.sh; ", 3, "build\n")])
     func `The steps of the pipeline run until one fails, and the lock is free afterwards`(
-        _ folder: String,
         _ row: (String, Int32, String)
     ) async throws {
         let (change, code, steps) = row
         try await TestedStore.redis.with { tool in
             let finished = try await tool.shell(
-                Self.preparation + change + "sh \(PackageRoot.path)/\(folder)/pipeline.sh"
+                Self.preparation + change + "sh \(PackageRoot.path)/Examples/pipeline.sh"
             )
             #expect(finished.exitCode == code && finished.output == steps, "\(finished)")
             #expect(try await tool.run("list").output == "")
         }
     }
 
-    @Test(arguments: folders)
-    func `The jobs of the crontab run; what runs once does not run again`(_ folder: String) async throws {
+    @Test func `The jobs of the crontab run; what runs once does not run again`() async throws {
         let tool = CommandLineTool()
-        let crontab = try String(contentsOfFile: "\(PackageRoot.path)/\(folder)/crontab", encoding: .utf8)
+        let crontab = try String(contentsOfFile: "\(PackageRoot.path)/Examples/crontab", encoding: .utf8)
         let jobs = crontab.split(separator: "\n").filter { $0.contains("dlock run") }.map { line in
             // After five fields of time; cron turns an escaped percent sign into a plain one.
             line.split(separator: " ", maxSplits: 5)[5].replacingOccurrences(of: "\\%", with: "%")
