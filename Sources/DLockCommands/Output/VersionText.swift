@@ -1,6 +1,6 @@
 /// What `dlock --version` prints.
 enum VersionText {
-    static let version = "0.7.0"
+    static let version = "0.8.0"
 
     /// The version alone in the first line, for scripts; then the commit, if the build has named one.
     ///

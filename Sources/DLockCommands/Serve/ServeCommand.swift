@@ -61,7 +61,6 @@ struct ServeCommand: AsyncParsableCommand {
         let session = ServeSession(
             opened.service,
             store: opened.store,
-            ownerHandlesWaiting: EnvironmentVariable.value(of: "DLOCK_SERVE_WAITING") == "1",
             warn: warnings.sendWithoutBlocking,
             send: events.send
         )

@@ -16,8 +16,6 @@ final class ServeSession: Sendable {
     let ownerClock = Mutex(OwnerClock())
     /// Sends an event to the owner. Must not block.
     let send: @Sendable (ServeEvent) -> Void
-    /// Whether the owner allows more time for an answer after the event `waiting`.
-    let ownerHandlesWaiting: Bool
     /// Sends a warning to the owner. Must not block.
     let warn: @Sendable (String) -> Void
     /// On the store's executor, a request needs the fewest thread switches.
@@ -35,7 +33,6 @@ final class ServeSession: Sendable {
         _ service: LockService,
         store: any LockStore,
         limit: Int = ServeLimits.openRequests,
-        ownerHandlesWaiting: Bool,
         warn: @escaping @Sendable (String) -> Void,
         send: @escaping @Sendable (ServeEvent) -> Void
     ) {
@@ -43,7 +40,6 @@ final class ServeSession: Sendable {
         clock = service.clock
         executor = store.executor
         self.limit = limit
-        self.ownerHandlesWaiting = ownerHandlesWaiting
         self.warn = warn
         self.send = send
         timers = Timers(clock: service.clock, executor: store.executor)

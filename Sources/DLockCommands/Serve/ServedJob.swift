@@ -6,11 +6,6 @@ import DistributedLocks
 /// mark, and records the start if the job is due. The work itself runs in the "owner", the process that has sent the
 /// request. The owner's `release` brings the outcome, which is written to the mark before the lock is released.
 struct ServedJob {
-    // The clients of 0.6.0 give up 15 s after a timeout, and 60 s after a try. Two seconds of that are left for the
-    // requests that follow the wait for a period.
-    private static let allowanceAfterTimeout = Duration.seconds(13)
-    private static let allowanceOfTry = Duration.seconds(58)
-
     let id: Int64
     let request: OnceRequest
     let schedule: OnceSchedule
@@ -27,7 +22,7 @@ struct ServedJob {
         let marker = try OnceMarker(lock, schedule, request.guarantee)
         let timeout = try await session.turns.wait(for: turn, timeout: request.timeout, since: start)
         session.turns.pass(turn)
-        switch try await lock.awaitTurn(marker, timeout: timeout, options: waitOptions(timeout: timeout)) {
+        switch try await lock.awaitTurn(marker, timeout: timeout, options: waitOptions) {
         case .done(let run):
             return .ended(alreadyDone(run))
         case .due(let due, let lease):
@@ -40,23 +35,13 @@ struct ServedJob {
         }
     }
 
-    private func waitOptions(timeout: Duration?) -> OnceMarker.WaitOptions {
+    private var waitOptions: OnceMarker.WaitOptions {
         var options = OnceMarker.WaitOptions()
-        if session.ownerHandlesWaiting {
-            options.onPeriodWait = { [id, session] time in session.send(.waiting(id: id, time)) }
-        } else if let timeout {
-            let allowance = timeout == .zero ? Self.allowanceOfTry : Self.allowanceAfterTimeout
-            options.answerLimit = PeriodWait.AnswerLimit(timeout: timeout, allowance: allowance)
-        }
+        options.onPeriodWait = { [id, session] time in session.send(.waiting(id: id, time)) }
         return options
     }
 
     private func begin(_ due: OnceMarker.DueRun, _ marker: OnceMarker, _ lease: Lease) async throws -> ServedHold {
-        if due.lead > .zero {
-            session.warn(
-                "\"\(lease.name)\" starts \(due.lead.ageText) before its period; upgrade the client, so that it waits"
-            )
-        }
         do {
             try await marker.begin(due, lease)
         } catch {

@@ -17,8 +17,6 @@ extension OnceMarker {
     package struct WaitOptions: Sendable {
         /// Whether to wait for the end of a run that is under way.
         package var waitsForEnd = false
-        /// For a caller that gives up if the answer comes too long after its timeout.
-        package var answerLimit: PeriodWait.AnswerLimit?
         /// Called before each wait for a period, with its length.
         package var onPeriodWait: @Sendable (Duration) -> Void = { _ in }
 
@@ -37,7 +35,7 @@ extension OnceMarker {
         acquire: @escaping @Sendable (_ waited: Duration) async throws -> LeaseGroup
     ) async throws -> Turn {
         let clock = lock.service.clock
-        var periodWait = PeriodWait(limit: options.answerLimit, at: clock.now)
+        var periodWait = PeriodWait()
         while true {
             // The usual case, in which the slot is done, needs no lock.
             let finding = try await lookWithoutLock()
@@ -52,10 +50,10 @@ extension OnceMarker {
             }
 
             let asked = clock.now
-            let waited = periodWait.usedTimeout(at: asked)
+            let waited = periodWait.lockWait
             let leases: LeaseGroup
             do {
-                defer { periodWait.addLockWait(asked.duration(to: clock.now)) }
+                defer { periodWait.lockWait += asked.duration(to: clock.now) }
                 switch try await wait(options, for: { try await acquire(waited) }) {
                 case .granted(let granted): leases = granted
                 case .obsolete(let run): return .done(run, nil)

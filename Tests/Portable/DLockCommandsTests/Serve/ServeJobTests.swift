@@ -181,29 +181,14 @@ struct ServeJobTests {
         await scene.session.close()
     }
 
-    /// The clients of 0.6.0 give up 15 s after their timeout, or 60 s after a try.
-    @Test(arguments: [(nil, true), (0, true), (1, false), (11, false), (12, true)] as [(Int?, Bool)])
-    func `An older client waits for the period only if it outlasts the wait`(_ timeout: Int?, _ waits: Bool)
-        async throws
-    {
-        let scene = ServeScene(ownerHandlesWaiting: false)
-        scene.once(1, earlyJob(in: scene, timeout: timeout))
-        await scene.clock.advance(by: .seconds(24))
-        #expect(scene.story(of: 1) == (waits ? [] : ["held"]))
-        #expect(scene.warnings.map { $0.contains("upgrade the client") } == (waits ? [] : [true]))
-        await scene.clock.advance(by: .seconds(1))
-        #expect(scene.story(of: 1) == ["held"])
-        await scene.session.close()
-    }
-
-    @Test func `An older client gets its answer in time if the lock is busy after the wait`() async throws {
-        let scene = ServeScene(ownerHandlesWaiting: false)
+    @Test func `The wait for a period leaves a job its whole timeout for the lock`() async throws {
+        let scene = ServeScene()
         let holder = try await scene.rival.lock("job").acquire()
         scene.once(1, earlyJob(in: scene, timeout: 20))
-        await scene.clock.advance(by: .seconds(32))
-        #expect(scene.story(of: 1) == [])
+        await scene.clock.advance(by: .seconds(44))
+        #expect(scene.story(of: 1) == ["waiting"])
         await scene.clock.advance(by: .seconds(2))
-        #expect(scene.story(of: 1) == ["timed_out"])
+        #expect(scene.story(of: 1) == ["waiting", "timed_out"])
         await holder.release()
         await scene.session.close()
     }

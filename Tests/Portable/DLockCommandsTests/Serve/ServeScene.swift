@@ -37,8 +37,7 @@ final class ServeScene: Sendable {
     init(
         lifetime: StoreCapabilities.Lifetime = ServeScene.expiring,
         limit: Int = 100,
-        tokenOffset: UInt64 = 0,
-        ownerHandlesWaiting: Bool = true
+        tokenOffset: UInt64 = 0
     ) {
         let memory = MemoryStore(clock: clock.leaseClock, lifetime: lifetime)
         store = FaultyStore(memory)
@@ -52,7 +51,6 @@ final class ServeScene: Sendable {
             service,
             store: store,
             limit: limit,
-            ownerHandlesWaiting: ownerHandlesWaiting,
             warn: { [log] text in log.warnings.withLock { $0.append(text) } },
             send: log.add
         )
