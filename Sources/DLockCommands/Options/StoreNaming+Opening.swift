@@ -103,22 +103,12 @@ extension StoreNaming {
         for text in warnings(about: choice) { write("warning: \(text)") }
     }
 
-    /// Likely mistakes: `DLOCK_STORE` is empty, a password is among the arguments, which every user of this machine can
-    /// see, or programs with an earlier version have locks in another default folder.
+    /// Likely mistakes: `DLOCK_STORE` is empty, or a password is among the arguments, which every user of this machine
+    /// can see.
     func warnings(about choice: StoreChoice) -> [String] {
         var texts = choice.store.warnings
-        if case .none(let folder) = choice.source {
-            if EnvironmentVariable.value(of: "DLOCK_STORE") != nil {
-                texts.append("DLOCK_STORE is empty; the locks are those of this machine, in \(folder)")
-            }
-            if let former = FileStore.formerDirectoryInUse(besides: folder) {
-                texts.append(
-                    """
-                    programs with an earlier version of dlock have locks in \(former), and this version in \(folder): they do \
-                    not exclude each other. Restart those programs with this version
-                    """
-                )
-            }
+        if case .none(let folder) = choice.source, EnvironmentVariable.value(of: "DLOCK_STORE") != nil {
+            texts.append("DLOCK_STORE is empty; the locks are those of this machine, in \(folder)")
         }
         if store != nil, choice.store.hasWrittenPassword, let variable = choice.kind?.passwordVariable {
             texts.append(

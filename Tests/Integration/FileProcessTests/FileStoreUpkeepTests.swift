@@ -90,14 +90,12 @@ import Testing
         await soon.close()
         #expect(lockFiles == ["x.lock"], "too young to go")
         age("locks/x.lock")
-        for draft in ["x.note.0123.draft", "x.note.new"] {
-            Files.write([1], to: room.path + "/locks/" + draft)
-            age("locks/" + draft)
-        }
+        Files.write([1], to: room.path + "/locks/x.note.0123.draft")
+        age("locks/x.note.0123.draft")
         let early = try room.store()
         _ = try await early.take(try claim("y"))
         await early.close()
-        #expect(lockFiles == ["x.lock", "x.note.0123.draft", "x.note.new"], "swept not long ago")
+        #expect(lockFiles == ["x.lock", "x.note.0123.draft"], "swept not long ago")
         age("swept")
         let store = try room.store()
         _ = try await store.take(try claim("y"))

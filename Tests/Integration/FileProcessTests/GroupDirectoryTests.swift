@@ -85,9 +85,7 @@ import Testing
         #expect(isUntouched(thesis) && !isUntouched(room.path + "/swept"))
     }
 
-    @Test func `An interrupted sweep leaves an old stamp, which version 0.3.0 needs to accept other files`()
-        async throws
-    {
+    @Test func `An interrupted sweep leaves an old stamp, so that the next session continues`() async throws {
         let store = try room.store { $0.group = "41000" }
         let session = try store.session()
         // Without a claim the session's own thread does not sweep.

@@ -123,13 +123,7 @@ package struct FolderDiagnosis {
     }
 
     private func sharing(of directory: LockDirectory, by group: String) -> Finding {
-        let found = "\(directory.path) is shared by root and the group \(group), who can break each other's locks"
-        let strays = (try? GroupFiles.strays(in: directory.root)) ?? []
-        if strays.isEmpty { return Self.folder.ok(found) }
-        return Self.folder.warning(
-            "\(found); it has other files: \(GroupFiles.list(strays))",
-            remedy: "Move them out. Version 0.3.0 may refuse a folder with other files."
-        )
+        Self.folder.ok("\(directory.path) is shared by root and the group \(group), who can break each other's locks")
     }
 
     /// The folder in which the first use makes something.

@@ -1,12 +1,15 @@
-/// The content of a lock file in the former format, which programs with an earlier version of this package still write.
+/// What is needed to convert a lock file of the format `dlockfs1`: its last token, and who may still use it.
 ///
 /// Such a file has two slots, which are written in turn: the one with the larger sequence number counts, unless it was
 /// cut short. A slot is a header (magic number, sequence number, length of the record, allotted size, checksum) and the
 /// record: the name, the last token, the numbers of holders and of waiters, and the entries. All numbers are
-/// little-endian. The files of sessions have not changed, so that either version can see whether a session of the other
-/// one lives.
+/// little-endian. The files of its sessions have today's format.
 package struct FormerLockFile: Sendable {
-    typealias Entry = QueueEntry<SessionTag>
+    /// A holder or a waiter.
+    struct Participant {
+        let session: SessionID
+        let processID: Int32?
+    }
 
     /// The first number of each slot.
     static let magic = UInt64(littleEndianText: "dlockfs1")
@@ -14,14 +17,9 @@ package struct FormerLockFile: Sendable {
     static let slotSize = 1 << 20
     private static let headerSize = 32
 
-    /// The name of the lock.
-    let name: LockName
     /// The last token that was handed out.
     let lastToken: FencingToken
-    /// The holders in the order of their tokens.
-    private(set) var holders: [Entry]
-    /// The waiters, first come first.
-    private(set) var waiters: [Entry]
+    private(set) var participants: [Participant] = []
     private let sequence: UInt64
 
     /// Reads the slots of a file; `nil` if none is whole.
@@ -42,14 +40,12 @@ package struct FormerLockFile: Sendable {
             throw ByteReader.Malformed()
         }
         var record = ByteReader(slot[Self.headerSize..<end])
-        guard let name = try? LockName(record.text()) else { throw ByteReader.Malformed() }
-        self.name = name
+        _ = try record.text()
         lastToken = FencingToken(rawValue: try record.number())
         guard lastToken.rawValue <= QueuePage.Control.maximumToken else { throw ByteReader.Malformed() }
-        let counts = (try record.number(UInt32.self), try record.number(UInt32.self))
-        (holders, waiters) = ([], [])
-        for _ in 0..<counts.0 { holders.append(try Self.entry(from: &record)) }
-        for _ in 0..<counts.1 { waiters.append(try Self.entry(from: &record)) }
+        let holders = Int(try record.number(UInt32.self))
+        let waiters = Int(try record.number(UInt32.self))
+        for _ in 0..<holders + waiters { participants.append(try Self.participant(from: &record)) }
     }
 
     /// FNV-1a with 64 bits over the header, without its checksum, and the record.
@@ -59,43 +55,18 @@ package struct FormerLockFile: Sendable {
         }
     }
 
-    private static func entry(from reader: inout ByteReader) throws(ByteReader.Malformed) -> Entry {
-        let owner = OwnerID(high: try reader.number(), low: try reader.number())
+    /// Reads an entry: owner, session, mode, and the fields that its flags announce.
+    private static func participant(from reader: inout ByteReader) throws(ByteReader.Malformed) -> Participant {
+        _ = OwnerID(high: try reader.number(), low: try reader.number())
         let session = SessionID(high: try reader.number(), low: try reader.number())
-        let mode = try mode(from: &reader)
+        let mode = try reader.number(UInt8.self)
+        if mode == 2 { _ = try reader.number(Int64.self) }  // permits
         let flags = try reader.number(UInt8.self)
-        var holder = Holder()
-        if flags & 1 != 0 { holder.host = try reader.text() }
-        if flags & 2 != 0 { holder.processID = try reader.number() }
-        if flags & 4 != 0 { holder.label = try reader.text() }
-        let since = flags & 8 != 0 ? UnixTime(microseconds: try reader.number()) : nil
-        let token = flags & 16 != 0 ? FencingToken(rawValue: try reader.number()) : nil
-        if token == nil { holder.waitingSince = since } else { holder.heldSince = since }
-        return Entry(owner: owner, mode: mode, holder: holder, tag: SessionTag(session), token: token)
+        if flags & 1 != 0 { _ = try reader.text() }  // host
+        let processID = flags & 2 != 0 ? try reader.number(Int32.self) : nil
+        if flags & 4 != 0 { _ = try reader.text() }  // label
+        if flags & 8 != 0 { _ = try reader.number(Int64.self) }  // since
+        if flags & 16 != 0 { _ = try reader.number(UInt64.self) }  // token
+        return Participant(session: session, processID: processID)
     }
-
-    private static func mode(from reader: inout ByteReader) throws(ByteReader.Malformed) -> LockMode {
-        switch try reader.number(UInt8.self) {
-        case 0: return .exclusive
-        case 1: return .shared
-        case 2:
-            guard let limit = Int(exactly: try reader.number(Int64.self)), limit > 0 else {
-                throw ByteReader.Malformed()
-            }
-            return .permit(of: limit)
-        default: throw ByteReader.Malformed()
-        }
-    }
-
-    /// Whether the lock has neither holders nor waiters.
-    var isIdle: Bool { holders.isEmpty && waiters.isEmpty }
-
-    /// Leaves out the entries of dead sessions.
-    mutating func prune(_ isAlive: (SessionID) -> Bool) {
-        holders.removeAll { !isAlive($0.tag.session) }
-        waiters.removeAll { !isAlive($0.tag.session) }
-    }
-
-    /// The contention of a request that waits for all these holders and waiters.
-    var contention: Contention { Contention(holders: holders.map(\.holder), ahead: waiters.count) }
 }

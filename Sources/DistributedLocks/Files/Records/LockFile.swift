@@ -15,8 +15,6 @@ final class LockFile: Sendable {
         case removed
         /// The file has no queue, and its name is not known.
         case empty
-        /// Programs with an earlier version of this package use the file: these are their holders and waiters.
-        case former(FormerLockFile)
     }
 
     /// The name of the file in the directory of lock files.
@@ -89,7 +87,7 @@ final class LockFile: Sendable {
     ///
     /// - Parameters:
     ///   - checksPlace: Whether to check that the file still exists; a session that holds the lock need not.
-    ///   - isAlive: Whether a session lives. A file in the former format is taken over once none of its sessions lives.
+    ///   - isAlive: Whether a session lives. A file in the former format is refused until none of its sessions lives.
     ///   - change: Changes the queue, and has the name.
     /// - Returns: The result of `change`, or the reason why it did not run.
     /// - Throws: The error of `change`, or the reason why the file cannot be read or written. The queue is unchanged
@@ -132,7 +130,7 @@ final class LockFile: Sendable {
         return switch attempt {
         case .done(let isGone): isGone
         case .removed: true
-        case .busy, .empty, .former: false
+        case .busy, .empty: false
         }
     }
 
@@ -166,9 +164,11 @@ final class LockFile: Sendable {
                 guard let info = try? file.attributes(), info.st_nlink > 0 else { return .removed }
             }
             var length = try fill(&page, at: 0)
-            if length == QueuePage.size, var former = try formerContent(page) {
-                former.prune(isAlive)
-                guard former.isIdle else { return .former(former) }
+            if length == QueuePage.size, let former = try formerContent(page) {
+                if let live = former.participants.first(where: { isAlive($0.session) }) {
+                    let process = live.processID.map { "process \($0)" } ?? "a process"
+                    throw failure("is in use by \(process) \(LockError.olderProcessText)")
+                }
                 guard try TokenFloor(in: directory).raise(to: former.lastToken) else { return .busy }
                 file.cut(to: 0)
                 length = 0

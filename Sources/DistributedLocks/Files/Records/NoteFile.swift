@@ -11,10 +11,7 @@ struct NoteFile {
     private static let draftSuffix = GroupFiles.draftSuffix
 
     /// Whether a file is a draft, which a killed process may leave.
-    static func isDraft(_ fileName: String) -> Bool {
-        // The second suffix is that of earlier versions.
-        fileName.hasSuffix(draftSuffix) || fileName.hasSuffix(".note.new")
-    }
+    static func isDraft(_ fileName: String) -> Bool { fileName.hasSuffix(draftSuffix) }
 
     /// Describes the file of `name`; nothing is read or written yet.
     ///

@@ -7,7 +7,7 @@ extension FileSession {
     func enter(_ arrivals: [WorkQueue.Arrival], of name: LockName) throws(LockError) -> Section<
         [Result<RequestAnswer, LockError>]
     > {
-        let section = try attempt(name, creating: true) {
+        try attempt(name, creating: true) {
             queue,
             step throws(LockError) -> [Result<RequestAnswer, LockError>] in
             var answers: [Result<RequestAnswer, LockError>] = []
@@ -28,12 +28,6 @@ extension FileSession {
             }
             return answers
         }
-        guard case .former(let file) = section else { return section }
-        return .done(
-            arrivals.map { arrival in
-                .success(arrival.request.waitLimit == .none ? .refused(file.contention) : .barred(file.contention))
-            }
-        )
     }
 
     private func enter(

@@ -12,7 +12,7 @@ extension FileSession {
         }
         switch section {
         case .busy: return false
-        case .absent, .former: vanished(name)
+        case .absent: vanished(name)
         case .done(let comparison):
             for (owner, token) in comparison.granted { registry.grant(owner, token) }
             for owner in comparison.missing { registry.endWait(owner, .again) }
@@ -43,7 +43,7 @@ extension FileSession {
         }
         switch section {
         case .busy: return false
-        case .absent, .former: vanished(name)
+        case .absent: vanished(name)
         case .done(true): break
         case .done(false):
             registry.endWait(owner, .again)

@@ -21,13 +21,8 @@ extension FileSession {
             }
             return try queue.status(of: name) { $0.kept.map { max(remaining($0), .zero) } }
         }
-        if case .done(let status) = section, directory.group != nil { return .done(withUsers(status, marks)) }
-        // A file that an earlier version of this package uses has another format.
-        guard case .former(let file) = section else { return section }
-        let holders = file.holders.map { $0.participant(remaining: $0.tag.kept.map { max(remaining($0), .zero) }) }
-        return .done(
-            LockStatus(name: name, holders: holders, waiters: file.waiters.map { $0.participant(remaining: nil) })
-        )
+        guard case .done(let status) = section, directory.group != nil else { return section }
+        return .done(withUsers(status, marks))
     }
 
     /// Adds the Unix users that own the sessions' files. The user database may be slow, so this runs outside the

@@ -55,7 +55,7 @@ extension FileSession {
         guard !batch.arrivals.isEmpty else { return true }
         let arrivals = Array(batch.arrivals.prefix(Self.portion))
         switch try enter(arrivals, of: name) {
-        case .busy, .former: return false
+        case .busy: return false
         case .absent: return true
         case .done(let answers):
             for (arrival, answer) in zip(arrivals, answers) { arrival.finish(answer) }
@@ -75,7 +75,7 @@ extension FileSession {
         switch try remove(departures, of: name) {
         case .busy: return false
         case .done: break
-        case .absent, .former:
+        case .absent:
             for departure in departures {
                 registry.endWait(departure.claim.owner, departure.answer == nil ? .outOfTime(Contention()) : .withdrawn)
                 departure.answer?.open(.success(.notFound))

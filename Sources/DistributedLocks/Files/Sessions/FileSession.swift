@@ -11,8 +11,6 @@ final class FileSession: Sendable {
         case busy
         /// There is no such file.
         case absent
-        /// Programs with an earlier version of this package use the file: these are their holders and waiters.
-        case former(FormerLockFile)
     }
 
     /// The context of a change of a queue, and the other entries that the change concerns.
@@ -104,7 +102,6 @@ final class FileSession: Sendable {
             case .done(let result): return .done(result)
             case .busy: return .busy
             case .empty: return .absent
-            case .former(let content): return .former(content)
             case .removed:
                 dissolve(file, of: name)
                 cache.drop(file, for: name)

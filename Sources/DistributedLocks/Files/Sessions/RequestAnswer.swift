@@ -4,6 +4,4 @@ enum RequestAnswer: Sendable {
     /// In the queue or on its way there, with the contention, if it is known.
     case waiting(WaitSlot<HeldClaim>, Contention?)
     case refused(Contention)
-    /// Programs with an earlier version of this package use the name, and cannot queue with this one.
-    case barred(Contention)
 }

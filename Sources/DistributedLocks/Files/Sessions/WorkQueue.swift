@@ -19,7 +19,6 @@ final class WorkQueue: Sendable {
             case .success(.granted(let held)): end(.granted(held))
             case .success(.waiting(_, let contention)): queued?.open(contention ?? Contention())
             case .success(.refused(let contention)): end(.outOfTime(contention))
-            case .success(.barred): end(.again)
             case .failure(let error): end(.failed(error))
             }
         }

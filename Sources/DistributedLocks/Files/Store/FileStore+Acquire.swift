@@ -38,11 +38,6 @@ extension FileStore: Interruptible {
             case nil: return .unavailable(Contention())
             case .granted(let held): return .granted(held.grant)
             case .refused(let contention): return .unavailable(contention)
-            case .barred(let contention):
-                if !hasReported { request.onQueued?(contention) }
-                hasReported = true
-                try request.interruption.check()
-                guard try await pause(request.waitLimit) else { return .unavailable(contention) }
             case .waiting(let slot, let contention):
                 if !hasReported, let contention {
                     hasReported = true
@@ -92,20 +87,6 @@ extension FileStore: Interruptible {
             session.registry.forget(request.claim.owner)
             throw error
         }
-    }
-
-    /// Pauses, since programs with an earlier version of this package send no message when they release.
-    ///
-    /// - Returns: `false` if the wait limit has passed.
-    private func pause(_ waitLimit: WaitLimit) async throws -> Bool {
-        let now = clock.now
-        var next = now.advanced(by: .milliseconds(50))
-        if case .until(let deadline) = waitLimit {
-            guard now < deadline else { return false }
-            next = min(next, deadline)
-        }
-        try await clock.sleep(until: next)
-        return true
     }
 
     private func guardTimeout(of request: LockRequest, _ session: FileSession) -> GuardTimeout {

@@ -62,13 +62,17 @@ extension FileStore {
     private func recordedName(_ fileName: String, _ session: FileSession) async throws -> LockName? {
         guard let file = try? LockFile.open(fileName: fileName, in: session.directory) else { return nil }
         let timeout = GuardTimeout.until(clock.now.advanced(by: .seconds(1)))
-        let result = try? await section(timeout) { () throws(LockError) -> FileSession.Section<LockName?> in
-            switch try file.attempt(isAlive: session.peers.isAlive, { $0.control.isIdle ? nil : $1 }) {
-            case .done(let name): .done(name)
-            case .busy: .busy
-            case .removed, .empty: .absent
-            case .former(let content): .done(content.name)
+        let result: FileSession.Section<LockName?>
+        do {
+            result = try await section(timeout) { () throws(LockError) in
+                switch try file.attempt(isAlive: session.peers.isAlive, { $0.control.isIdle ? nil : $1 }) {
+                case .done(let name): .done(name)
+                case .busy: .busy
+                case .removed, .empty: .absent
+                }
             }
+        } catch let error as LockError where !error.isAboutOlderProcess {
+            result = .absent
         }
         try Task.checkCancellation()
         guard case .done(let name) = result else { return nil }

@@ -75,19 +75,8 @@ extension FileStore {
         let result = try await section(.limited(.seconds(1), stopped(name, session))) { () throws(LockError) in
             try session.removeHolders(of: name, meantBy: condition)
         }
-        switch result {
-        case .done(let holders): return holders
-        case .busy, .absent: return []
-        case .former(let file):
-            let holders = file.holders.map(\.holder.description).joined(separator: ", ")
-            throw LockError.unsupported(
-                store: label,
-                feature: """
-                    taking "\(name)" from programs with an earlier version of this package; end them \
-                    (held by \(holders))
-                    """
-            )
-        }
+        guard case .done(let holders) = result else { return [] }
+        return holders
     }
 }
 

@@ -50,12 +50,12 @@ import Testing
         }
     }
 
-    @Test func `The doctor names other files in a folder that is in use`() async throws {
+    @Test func `The doctor accepts other files in a folder that is in use`() async throws {
         try await prepare()
         #expect(try await start("run x true", as: 41_001).finished().exitCode == 0)
-        for number in 1...5 { scratch.create("it's shared/stray\(number)") }
+        scratch.create("it's shared/stray")
         let doctor = try await tool.run("doctor", "--json")
-        #expect(doctor.exitCode == 1 && doctor.output.contains("stray1, stray2, stray3 and 2 more"), "\(doctor)")
+        #expect(doctor.exitCode == 0, "\(doctor)")
     }
 
     @Test func `The doctor accepts a member; others are refused, and so is a URL without the group`() async throws {

@@ -4,8 +4,8 @@ import Testing
 @testable import DistributedLocks
 @testable import TestSupport
 
-/// The file store must respect lock files in its former format, which earlier versions still write: their living
-/// holders keep the lock, and fencing tokens keep rising. Such a file has two slots of 4,096 bytes, written in turn.
+/// The file store converts lock files of the format `dlockfs1`, and fencing tokens keep rising. It refuses such a file
+/// while one of its processes lives. The file has two slots of 4,096 bytes, written in turn.
 ///
 /// The tests open a copy of the files that commit 90e4bb1 wrote: `idle` was held and released; `held` had a holder and
 /// two waiters when their processes were killed. `revive()` makes those processes look alive until `end()`.
@@ -36,13 +36,13 @@ import Testing
     @Test func `A slot of a lock file with one flipped bit is ignored, and the other slot is used`() throws {
         let bytes = Files.contents(folder.room.path + "/locks/held.lock")
         let slots = [Array(bytes.prefix(4_096)), Array(bytes.suffix(4_096))]
-        #expect(FormerLockFile(slots: slots)?.waiters.count == 2)
+        #expect(FormerLockFile(slots: slots)?.participants.count == 3)
         // The header has 32 bytes, and gives the length of the record at offset 16.
         let length = 32 + Int(slots[0][16])
         for index in 0..<length {
             var damaged = slots[0]
             damaged[index] ^= 1 << (index % 8)
-            #expect(FormerLockFile(slots: [damaged, slots[1]])?.waiters.count == 1)
+            #expect(FormerLockFile(slots: [damaged, slots[1]])?.participants.count == 2)
             #expect(FormerLockFile(slots: [damaged]) == nil)
         }
         #expect(FormerLockFile(slots: [Array(slots[0].prefix(length - 1))]) == nil)
@@ -59,53 +59,29 @@ import Testing
         await store.close()
     }
 
-    @Test func `Living holders and waiters are seen, and a name that they use is busy`() async throws {
+    @Test func `A lock is refused while an older process uses it, and converted afterwards`() async throws {
         let sessions = folder.revive()
+        let path = folder.room.path + "/locks/held.lock"
+        let before = Files.contents(path)
         let store = try folder.room.store()
-        let status = try await store.status(of: try LockName("held"))
-        #expect(status.holders.map(\.token?.rawValue) == [1_797_971_137_470_350])
-        #expect(status.holders.map(\.holder) == [Holder(host: "probe", processID: 12_986)])
-        #expect(status.waiters.map(\.mode) == [.shared, .permit(of: 3)])
-        #expect(try await store.list() == [status])
-        for waitLimit in [WaitLimit.none, .until(store.clock.now.advanced(by: .milliseconds(80)))] {
-            let contention = try await store.acquire(try claim("held"), waitLimit).contention
-            #expect(contention == Contention(holders: status.holders.map(\.holder), ahead: 2))
+        let name = try LockName("held")
+        let calls: [() async throws -> Void] = [
+            { _ = try await store.acquire(try claim("held"), .none) },
+            { _ = try await store.acquire(try claim("held"), .unlimited) },
+            { _ = try await store.status(of: name) },
+            { _ = try await store.list() },
+            { _ = try await store.forceRelease(name, from: .any) },
+        ]
+        for call in calls {
+            let error = await #expect(throws: LockError.self) { try await call() }
+            #expect(error?.description.contains("held.lock is in use by process 12986 of an older dlock") == true)
         }
-        let error = await #expect(throws: LockError.self) {
-            try await store.forceRelease(status.name, from: .any)
-        }
-        #expect(error?.description.contains("end them (held by probe (pid 12986))") == true)
+        #expect(Files.contents(path) == before)
         _ = try await store.take(try claim("idle"), .none)
-        sessions.end()
-        await store.close()
-    }
 
-    @Test func `A waiter gets the holders of the earlier version, and the lock when their processes have ended`()
-        async throws
-    {
-        let sessions = folder.revive()
-        let store = try folder.room.store()
-        let reported = Recorder<Contention>()
-        let waiters = try (0..<3).map { _ in
-            let request = LockRequest(
-                claim: try claim("held"),
-                holder: Holder(label: "new"),
-                ttl: .seconds(30),
-                waitLimit: .unlimited,
-                onQueued: { reported.add($0) }
-            )
-            return Task {
-                guard case .granted(let grant) = try await store.acquire(request) else { return false }
-                return try await store.release(grant.claim) == .removed
-            }
-        }
-        try await waitUntil("all get the report") { reported.all.count == 3 }
-        #expect(reported.all.allSatisfy { $0.holders.map(\.processID) == [12_986] })
-        let cancelled = Task { try await store.acquire(try claim("held")) }
-        cancelled.cancel()
-        await #expect(throws: CancellationError.self) { try await cancelled.value }
         sessions.end()
-        for waiter in waiters { #expect(try await waiter.value) }
+        _ = try await store.take(try claim("held"), .none)
+        #expect(try await store.list().map(\.name.text) == ["held", "idle"])
         await store.close()
     }
 }
