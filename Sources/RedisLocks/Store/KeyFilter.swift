@@ -1,7 +1,9 @@
 import DistributedLocks
 import NetworkSupport
 
-/// Tells the locks that one of our clients holds alone from the other keys of a server.
+/// Finds the locks that one of our clients holds alone, among the keys that have a fence.
+///
+/// A fence outlasts its lock, so such a key may be gone, or belong to another program by now.
 struct KeyFilter {
     /// The server does nothing else during a script.
     private static let keysPerScript = 300
@@ -9,8 +11,6 @@ struct KeyFilter {
     let calls: ScriptCalls
     /// A slot of the server.
     let slot: Int
-    /// The keys that have a fence on this server. They also pass if they are on another node by now.
-    let fenced: Set<KeyBytes>
 
     /// Uses a script where the server takes all keys in one, and otherwise plain commands.
     func held(among keys: [KeyBytes]) async throws -> [KeyBytes] {
@@ -62,9 +62,10 @@ struct KeyFilter {
             return command
         }
         let replies = try await calls.replies(to: commands, beside: slot)
-        let passed = zip(keys, replies).filter { key, reply in
+        let passed = zip(keys, replies).filter { _, reply in
             guard case .error(let error) = reply else { return isIncluded(reply) }
-            return ["MOVED", "ASK"].contains(error.code) && fenced.contains(key)
+            // The key is on another node by now, so only its status can tell.
+            return ["MOVED", "ASK"].contains(error.code)
         }
         return passed.map(\.0)
     }

@@ -13,10 +13,9 @@ struct LockSearch {
     /// Under a low limit of requests they are fewer, to leave room for locks.
     private var pagesBesideScan: Int { min(5, calls.configuration.limits.outstandingRequests / 4_000) }
 
-    /// Scans the whole key space. Without a prefix, `isThorough` also finds locks that have no key beside them.
-    func locks(isThorough: Bool) async throws -> Set<KeyBytes> {
-        let checksAllKeys = isThorough && prefix.isEmpty ? try await !evictsByUse() : false
-        let pattern = checksAllKeys ? "*" : prefix.isEmpty ? "*:dlock*" : "*\(Self.escaped(prefix))*"
+    /// Scans the whole key space. Without a prefix, it finds a lock by the keys beside it.
+    func locks() async throws -> Set<KeyBytes> {
+        let pattern = prefix.isEmpty ? "*:dlock*" : "*\(Self.escaped(prefix))*"
         return try await withThrowingTaskGroup(of: [KeyBytes].self) { group in
             var found: Set<KeyBytes> = []
             var cursor = "0"
@@ -25,7 +24,7 @@ struct LockSearch {
                 let page = try await scan(from: cursor, pattern)
                 cursor = page.next
                 pages += 1
-                group.addTask { try await locks(among: page.keys, checksAllKeys: checksAllKeys) }
+                group.addTask { try await locks(among: page.keys) }
                 if pages > pagesBesideScan, let locks = try await group.next() { found.formUnion(locks) }
             } while cursor != "0"
             for try await locks in group { found.formUnion(locks) }
@@ -33,7 +32,7 @@ struct LockSearch {
         }
     }
 
-    private func locks(among keys: [KeyBytes], checksAllKeys: Bool) async throws -> [KeyBytes] {
+    private func locks(among keys: [KeyBytes]) async throws -> [KeyBytes] {
         var (locks, fenced, others) = ([KeyBytes](), [KeyBytes](), [KeyBytes]())
         for key in keys {
             switch LockKeys.companion(key) {
@@ -45,9 +44,7 @@ struct LockSearch {
         }
         // Below a prefix every key is a lock.
         guard prefix.isEmpty else { return locks + others }
-        let filter = KeyFilter(calls: calls, slot: slot, fenced: Set(fenced))
-        let unfenced = checksAllKeys ? others.filter { !filter.fenced.contains($0) } : []
-        return try await locks + filter.held(among: fenced + unfenced)
+        return try await locks + KeyFilter(calls: calls, slot: slot).held(among: fenced)
     }
 
     private func scan(from cursor: String, _ pattern: String) async throws -> (next: String, keys: [KeyBytes]) {
@@ -57,12 +54,6 @@ struct LockSearch {
         guard let fields = reply?.elements, fields.count == 2, let next = fields[0].text, let keys = fields[1].elements
         else { throw calls.malformedReply(to: "SCAN") }
         return (next, keys.compactMap(KeyBytes.init))
-    }
-
-    /// Whether reading other programs' keys could change which of them the server evicts.
-    private func evictsByUse() async throws -> Bool {
-        let info = try await calls.replies(to: [RedisCommand("INFO", "memory")], beside: slot).first?.text
-        return info.map { $0.contains("-lru") || $0.contains("-lfu") } ?? true
     }
 
     /// A text as a pattern that matches only itself.

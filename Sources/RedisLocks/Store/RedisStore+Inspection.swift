@@ -115,22 +115,19 @@ extension RedisStore {
 
     /// The keys that are locks which may be in use.
     private func scan() async throws -> Set<KeyBytes> {
-        let isThorough = thoroughScan.isDue(at: clock.now)
         let slots = try await calls.router.slotsOfAllServers(until: calls.standardDeadline)
         var locks: Set<KeyBytes> = []
         for batch in slots.batches(of: Self.primariesAtATime) {
-            locks.formUnion(try await scan(primariesOf: batch, isThorough: isThorough))
+            locks.formUnion(try await scan(primariesOf: batch))
         }
-        return isThorough ? thoroughScan.finished(with: locks, at: clock.now) : locks.union(thoroughScan.found)
+        return locks
     }
 
-    private func scan(primariesOf slots: [Int], isThorough: Bool) async throws -> Set<KeyBytes> {
+    private func scan(primariesOf slots: [Int]) async throws -> Set<KeyBytes> {
         try await withThrowingTaskGroup(of: Set<KeyBytes>.self) { group in
             for slot in slots {
                 let search = LockSearch(calls: calls, slot: slot)
-                group.addTask {
-                    try await self.translatingErrors(in: slot) { try await search.locks(isThorough: isThorough) }
-                }
+                group.addTask { try await self.translatingErrors(in: slot) { try await search.locks() } }
             }
             var locks: Set<KeyBytes> = []
             for try await found in group { locks.formUnion(found) }

@@ -37,7 +37,6 @@ public final class RedisStore: LockStore {
     let timers: Timers
     let logger: Logger
     let texts: ClientTextWriter
-    let thoroughScan = ThoroughScan()
 
     /// Makes a store; connects when it is first used.
     ///

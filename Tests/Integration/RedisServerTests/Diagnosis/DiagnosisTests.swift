@@ -88,10 +88,7 @@ import Testing
             ]
             // The loop skips these. The last four are tested on their own below.
             let others = ["+hello", "+select", "+client|setname", "+subscribe", "+publish", "+info", "+wait"]
-            // Only earlier versions need these.
-            let former = ["+incr", "+zpopmin"]
-            for rule in former { #expect(try await findings(without: rule).problems == []) }
-            for rule in rules where rule.hasPrefix("+") && !others.contains(rule) && !former.contains(rule) {
+            for rule in rules where rule.hasPrefix("+") && !others.contains(rule) {
                 try await findings(without: rule).expect(
                     optional.contains(rule) ? .warning : .unfit,
                     "rights",

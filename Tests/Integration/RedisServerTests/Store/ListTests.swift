@@ -10,8 +10,7 @@ import Testing
 /// `list` on a Redis server that also has the keys of other programs. It must find every lock in use, and must not
 /// fetch foreign values or disturb their eviction order.
 ///
-/// A lock is normally found by its fence, the key beside it that has its last token. A lock of an older version can
-/// outlive its fence. Only an occasional thorough scan finds such a lock, with the script `sift`.
+/// A lock is found by its fence, the key beside it that has its last token. The script `sift` tells whether it is held.
 @Suite struct ListTests {
     private static let fence = "{\(RedisScene.name)}:dlock:fence"
 
@@ -22,7 +21,6 @@ import Testing
             let (server, store) = (scene.server, scene.stores[0])
             let request = try StoreScene.request()
             _ = try await scene.take(request, on: 0)
-            try await server.command(["CONFIG", "SET", "maxmemory-policy", "allkeys-lru"])
             try await server.command(["SADD", "online:clients", "ann"])
             for number in 0..<100 { try await server.command(["SET", "cache:\(number)", "x", "PX", "600000"]) }
             try await server.command(["CONFIG", "RESETSTAT"])
@@ -32,18 +30,6 @@ import Testing
             // Reading the 100 cache keys would cause at least 100 hits.
             #expect(try #require(Int(hits)) < 50)
             _ = try await store.release(request.claim)
-        }
-    }
-
-    @Test func `A lock that a client of an older version has held for hours is found without its fence`() async throws {
-        try await StoreScene.with { scene in
-            let request = try StoreScene.request()
-            _ = try await scene.take(request, on: 0)
-            try await scene.server.command(["DEL", Self.fence])
-            #expect(try await names(scene.stores[1]) == [RedisScene.name])
-            #expect(try await names(scene.stores[1]) == [RedisScene.name], "also by a scan that is not thorough")
-            _ = try await scene.stores[0].release(request.claim)
-            #expect(try await names(scene.stores[1]).isEmpty)
         }
     }
 
@@ -73,10 +59,10 @@ import Testing
     }
 
     @Test(arguments: ServerKind.allCases)
-    func `A list checks the keys of other programs in one script for each page, and fetches no value`(
-        _ kind: ServerKind
-    ) async throws {
-        try await withOldLock(kind) { proxy, store in
+    func `A list checks the keys with a fence in one script for each page, and fetches no value`(_ kind: ServerKind)
+        async throws
+    {
+        try await withFencedKeys(kind) { proxy, store in
             let listed = try await names(store)
             #expect(listed == [RedisScene.name])
             let counts = proxy.counts
@@ -89,7 +75,7 @@ import Testing
     func `If its script is refused, a list fetches only one byte of another program's value`(_ refusal: String)
         async throws
     {
-        try await withOldLock(.system) { proxy, store in
+        try await withFencedKeys(.system) { proxy, store in
             proxy.refuse(refusal) { $0.runs(.sift) }
             let listed = try await names(store)
             #expect(listed == [RedisScene.name])
@@ -109,8 +95,9 @@ import Testing
         }
     }
 
-    /// A lock without a fence among other programs' keys, and a store behind a proxy.
-    private func withOldLock(_ kind: ServerKind, _ body: (RedisProxy, RedisStore) async throws -> Void) async throws {
+    /// A lock, other programs' keys under the names of former locks, and a store behind a proxy.
+    private func withFencedKeys(_ kind: ServerKind, _ body: (RedisProxy, RedisStore) async throws -> Void) async throws
+    {
         try await TestRedisServer.with(kind) { server in
             let owner = String(repeating: "a", count: 32)
             let value = "\(owner) dlock 1700000000000000 1700000000000000 0 \(owner) 1 host -"
@@ -118,6 +105,9 @@ import Testing
             try await server.must("SET", "foreign", owner, "EX", "3600")
             try await server.must("SADD", "online", "ann")
             try await server.must("EXPIRE", "online", "3600")
+            for name in [RedisScene.name, "foreign", "online"] {
+                try await server.must("SET", "{\(name)}:dlock:fence", "1700000000000000", "EX", "3600")
+            }
             try await server.fillCache(keys: 20)
             try await RedisProxy.with(server) { proxy in
                 let store = try RedisStore("redis://\(proxy.address)\(TestRedisServer.longTimeouts)")
