@@ -21,17 +21,9 @@ struct SurroundingHolds: Hashable, Sendable {
     /// limit, the outermost locks are left out.
     private static let longestText = 16_384
 
-    /// Reads the variables that the enclosing `dlock` has set.
+    /// Reads the variable that the enclosing `dlock` has set.
     init(_ environment: ChildEnvironment) {
         holds = (environment[Self.variable]?.text ?? "").split(separator: " ").compactMap { Hold($0) }
-        // An earlier version of dlock names only its own lock, in these variables, and passes `DLOCK_HELD` on
-        // unchanged.
-        guard let store = environment["DLOCK_HELD_STORE"]?.text,
-            let name = environment["DLOCK_NAME"].flatMap({ try? LockName(bytes: $0.bytes) }),
-            let owner = environment["DLOCK_HELD_OWNER"].flatMap({ OwnerID($0.text) })
-        else { return }
-        let nearest = Hold(store: store, lock: OuterHold(name: name, owner: owner))
-        if !holds.contains(nearest) { holds.append(nearest) }
     }
 
     /// The enclosing locks in the store with this URL.

@@ -1,16 +1,14 @@
 /// The label of an *entry*: the shared claim on a pool's name by which a holder shows that it has a resource.
 ///
 /// Waiters read the entries to find all free resources with one status. An entry excludes no other job; the resource's
-/// own lock does that. The text is a stored format that other versions read: `dlock-pool [+]TOKEN RESOURCE[,LABEL]`.
+/// own lock does that. The text is a stored format that other versions read: `dlock-pool +TOKEN RESOURCE[,LABEL]`.
+/// Stored entries may lack the plus.
 struct PoolEntry: Hashable, Sendable {
     let resource: ResourceName
     /// The fencing token of the resource's lock as the store has it, without the configured offset.
     let token: FencingToken
     /// The holder's own label.
     let label: String?
-    /// Whether the holder publishes an offer if it is willing to yield to waiters; written as the plus. Version 0.2.0
-    /// makes no offers, and reads the plus as the sign of the number.
-    var makesOffers = true
 }
 
 extension PoolEntry {
@@ -25,16 +23,13 @@ extension PoolEntry {
         self.init(
             resource: ResourceName(words[1]),
             token: FencingToken(rawValue: token),
-            label: parts.dropFirst().first.map { String(Substring($0)) },
-            makesOffers: words[0].first == UInt8(ascii: "+")
+            label: parts.dropFirst().first.map { String(Substring($0)) }
         )
     }
 
     /// The stored text. The holder's own label is truncated, so that the whole fits into `limit` bytes.
     func text(limit: Int) -> String {
-        ("\(Self.word)\(makesOffers ? "+" : "")\(token) \(resource.text)" + (label.map { ",\($0)" } ?? "")).cut(
-            to: limit
-        )
+        ("\(Self.word)+\(token) \(resource.text)" + (label.map { ",\($0)" } ?? "")).cut(to: limit)
     }
 
     /// The entry with the highest token for each resource. There can be several, since the entry of a crashed holder

@@ -26,8 +26,8 @@ struct PoolSchedule: Sendable {
     /// look busy.
     func spare(_ count: Int, of list: [ResourceName]) -> [ResourceName] {
         let (needed, own) = (earlier.reduce(count) { $0 + $1.count }, free(of: list).count)
-        // An unknown list is assumed to equal this one, as in version 0.2.0. A wrong guess could starve a request for
-        // several resources, so such a request is never ignored.
+        // An unknown list is assumed to equal this one. A wrong guess could starve a request for several resources,
+        // so such a request is never ignored.
         let short = earlier.filter { $0.list.map { free(of: $0).count } ?? ($0.count == 1 ? own : 0) < needed }
         return PoolSchedule(earlier: short, taken: taken).available(of: list)
     }

@@ -4,8 +4,7 @@
 /// The waiter knows the held resources from their *entries*, the claims that holders add under the pool's name. It only
 /// considers *open* resources, which no earlier waiter can use, and as a rule it just tries those without an entry. It
 /// queues for a lock in two cases: the lock is held without an entry, so that no entry will show its release; or the
-/// holder may yield, and learns of a waiter only from its lock's queue. Such a holder publishes an *offer*, unless
-/// it runs version 0.2.0.
+/// holder may yield, and learns of a waiter only from its lock's queue. Such a holder publishes an *offer*.
 ///
 /// So only the first waiter for a resource can ask its holder to stop, and only if that resource would serve the
 /// waiter. It asks no more holders than it needs.
@@ -87,10 +86,6 @@ struct PoolSearch: Sendable {
         return list.map { ($0, entries[$0]?.entry.token) }
     }
 
-    /// Whether a client of version 0.2.0 holds a listed resource. Such a holder may yield but makes no offer, so the
-    /// first waiter for the resource always has to queue for it.
-    var hasHolderWithoutOffers: Bool { list.contains { entries[$0]?.entry.makesOffers == false } }
-
     /// Whether only earlier waiters keep this one from being served: enough listed resources are free or offered, but
     /// not all of the list is open.
     func isHeldUp(offers: [PoolEntry]) -> Bool {
@@ -100,11 +95,9 @@ struct PoolSearch: Sendable {
 
     /// The resources to queue for, when the candidates are too few. Holders are asked to yield only if that can
     /// complete the request, and only for as many resources as are missing.
-    ///
-    /// `offers` is `nil` if the store does not report waiters to holders.
-    mutating func toQueueFor(offers: [PoolEntry]?, at now: LeaseClock.Instant) -> [ResourceName] {
+    mutating func toQueueFor(offers: [PoolEntry], at now: LeaseClock.Instant) -> [ResourceName] {
         guard open.count >= count else { return [] }
-        let offered = valid(offers ?? [])
+        let offered = valid(offers)
         let yielding = undamaged.filter { offered.contains($0) && askedToYield[$0] == nil }
         let missing =
             count - candidates.count - askedToYield.values.count { $0.time.duration(to: now) < Self.yieldTimeout }
@@ -117,10 +110,7 @@ struct PoolSearch: Sendable {
                 askedToYield[resource] = entries[resource].map { ($0.entry.token, now) }
             }
         }
-        return undamaged.filter {
-            lockedWithoutEntry.contains($0) || askedToYield[$0] != nil
-                || offers != nil && entries[$0]?.entry.makesOffers == false
-        }
+        return undamaged.filter { lockedWithoutEntry.contains($0) || askedToYield[$0] != nil }
     }
 
     /// The resources whose current holder has made one of these offers.

@@ -6,8 +6,7 @@
 struct PoolTicket: Hashable, Sendable {
     /// How many resources the waiter needs.
     var count = 1
-    /// The resources that the waiter can use; `nil` if unknown, because it runs version 0.2.0 or its list is too long
-    /// for a label.
+    /// The resources that the waiter can use; `nil` if unknown, as when its list is too long for a label.
     var list: [ResourceName]?
     /// The waiter's own label.
     var label: String?

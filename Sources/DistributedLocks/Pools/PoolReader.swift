@@ -40,8 +40,8 @@ struct PoolReader {
     /// The earlier waiters that have been seen with an entry, and so are not rivals any more.
     private var served: Set<OwnerID?> = []
     private(set) var entries: LockStatus
-    /// The current offers; `nil` if the store does not report waiters to holders.
-    private(set) var offers: [PoolEntry]?
+    /// The current offers; none if the store does not report waiters to holders.
+    private(set) var offers: [PoolEntry] = []
 
     private var service: LockService { request.service }
     private var pool: PoolLocks { request.pool }
@@ -84,8 +84,7 @@ struct PoolReader {
     private mutating func isQueueDue(_ search: PoolSearch) -> Bool {
         // Check before taking resources: a waiter that was cut off may have returned to a position ahead.
         if search.candidates.count >= request.count { return true }
-        if search.hasHolderWithoutOffers { return true }
-        guard search.isHeldUp(offers: offers ?? []) else {
+        guard search.isHeldUp(offers: offers) else {
             queueDue = nil
             return false
         }
@@ -127,14 +126,9 @@ struct PoolReader {
         search.update(entries, earlier: tickets)
     }
 
-    private func readOffers() async throws -> [PoolEntry]? {
-        guard service.signalsContention else { return nil }
-        do {
-            return try await follower.status(of: .claims(pool.layout.offers)).holders.compactMap(\.poolEntry)
-        } catch LockError.denied {
-            // An access list that was written for version 0.2.0 may not cover the lock of the offers.
-            return []
-        }
+    private func readOffers() async throws -> [PoolEntry] {
+        guard service.signalsContention else { return [] }
+        return try await follower.status(of: .claims(pool.layout.offers)).holders.compactMap(\.poolEntry)
     }
 
     /// Switches from the entries to the ``PoolSearch/locksToFollow``, provided that each lock has the holder that the
@@ -160,17 +154,14 @@ struct PoolReader {
             guard let status = try? await follower.status(of: lock.subject) else { return stopFollowingLocks() }
             let holder = status.holders.first
             if holder?.token == lock.token { continue }
-            if let holder, !holder.isInside(ticketsWithLists) { return stopFollowingLocks() }
+            if let holder, !holder.isInside(earlierTickets) { return stopFollowingLocks() }
             followed[index].token = holder?.token
             setEntry(of: lock.resource, from: holder)
         }
     }
 
-    /// The lower halves of the owner IDs of the earlier waiters that publish a list. A waiter without a list may run
-    /// version 0.2.0, whose entries differ.
-    private var ticketsWithLists: Set<UInt64> {
-        Set(zip(earlier, tickets).compactMap { waiter, ticket in ticket.list == nil ? nil : waiter.owner?.low })
-    }
+    /// The lower halves of the owner IDs of the earlier waiters.
+    private var earlierTickets: Set<UInt64> { Set(earlier.compactMap(\.owner?.low)) }
 
     /// Replaces the cached entry of a resource with the one that `holder` will add, or removes it if there is no
     /// holder.

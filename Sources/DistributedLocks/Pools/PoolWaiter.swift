@@ -40,7 +40,7 @@ struct PoolWaiter {
 
     private var service: LockService { request.service }
     private var pool: PoolLocks { request.pool }
-    private var offers: [PoolEntry]? { reader.offers }
+    private var offers: [PoolEntry] { reader.offers }
     private var leases: [Lease] { [ticketClaim.lease, lane?.lease].compactMap(\.self) }
     /// Whether this waiter watches the pool: it holds the queue or its lane, has left or lost its lane, or cannot have
     /// one.
@@ -106,7 +106,7 @@ struct PoolWaiter {
                 if isCurrent, !isLast { isCurrent = try await isOrderRestored() }
                 if isCurrent, let leases = try await take() { return leases }
                 if !isLast { try await queue(for: search.toQueueFor(offers: offers, at: service.clock.now)) }
-                polls = !isCurrent || search.isHeldUp(offers: offers ?? []) || search.candidates.count >= request.count
+                polls = !isCurrent || search.isHeldUp(offers: offers) || search.candidates.count >= request.count
             }
             guard !isLast else {
                 // A ticket that is still queued fails by itself, and its error tells a timeout from an outage.
@@ -177,7 +177,7 @@ extension PoolWaiter {
             try await reader.update(&search, isFirst: ticketClaim.lease != nil, isLast: isLast)
             if reader.earlier.count != formerCount { pause.reset() }
             contention = Contention(holders: reader.entries.holders.map(\.holder), ahead: reader.earlier.count)
-            if search.isHeldUp(offers: offers ?? []), reader.queueDue == nil { try await leaveLaneIfOutOfOrder() }
+            if search.isHeldUp(offers: offers), reader.queueDue == nil { try await leaveLaneIfOutOfOrder() }
             failures = 0
             return true
         } catch let error as LockError where error.isTemporary && !isLast {

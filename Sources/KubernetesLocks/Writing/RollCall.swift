@@ -7,7 +7,8 @@ import DistributedLocks
 /// ahead of it are probably dead too. So its write shortens their lifetimes, and wakes their clients. A live waiter
 /// answers with a heartbeat, and the others expire together.
 struct RollCall {
-    /// Longer than the usual heartbeat interval, since clients of version 0.3 send no extra heartbeat for a roll call.
+    /// Longer than the usual heartbeat interval. A watch is only a hint, so a live waiter may miss the roll call, and
+    /// must then keep its place with its next regular heartbeat.
     private static let shortestTimeout = Duration.seconds(6)
 
     private let called: Set<OwnerID>

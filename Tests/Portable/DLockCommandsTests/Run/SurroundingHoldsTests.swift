@@ -23,18 +23,6 @@ import Testing
         #expect(read.locks(in: "file:///a b:c") == [holds[0].lock])
     }
 
-    @Test func `The one lock that an earlier dlock version names counts as the innermost`() throws {
-        let (outer, inner) = (try Self.hold([0x61], 1, "file:///s"), try Self.hold([0x62], 2, "file:///s"))
-        let own = [
-            "DLOCK_NAME": "b", "DLOCK_HELD_STORE": "file:///s", "DLOCK_HELD_OWNER": inner.lock.owner.description,
-        ]
-        for held in ["\(outer)", "\(outer) \(inner)"] {
-            var environment = ChildEnvironment(entries: own.map { ByteString("\($0)=\($1)") })
-            environment["DLOCK_HELD"] = ByteString(held)
-            #expect(SurroundingHolds(environment).holds == [outer, inner])
-        }
-    }
-
     @Test func `Of thousands of enclosing locks, DLOCK_HELD keeps the innermost`() throws {
         let text = try (0..<5_000).map { try Self.hold([0x61], $0, "file:///s").description }.joined(separator: " ")
         let told = SurroundingHolds(["DLOCK_HELD": text]).text

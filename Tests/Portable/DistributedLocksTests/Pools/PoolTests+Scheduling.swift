@@ -213,20 +213,6 @@ extension PoolTests {
         }
     }
 
-    @Test func `A holder of the former version still learns of a waiter`() async throws {
-        // Takes the resource and writes the entry by hand, as an earlier version of this package does.
-        let (lease, asked) = (try await locks.lock("gpu:pool:0").acquire(), Recorder<Void>())
-        let options = LockOptions(label: "dlock-pool \(lease.fencingToken) 0")
-        let entry = try await locks.readWriteLock("gpu", options: options).read.acquire()
-        lease.onContention { asked.add(()) }
-        let waiter = try await request([0])
-        #expect(asked.count == 1)
-        await LeaseGroup(leases: [lease, entry]).release()
-        await clock.advance(by: .zero)
-        #expect(grants.all == [0])
-        await end(waiter)
-    }
-
     @Test func `A reservation lasts for its time to live`() async throws {
         let reservation = try await locks.pool("gpu", of: [2, 1, 0]).reserve(count: 2, ttl: .seconds(100))
         #expect(reservation.resources == [2, 1])
