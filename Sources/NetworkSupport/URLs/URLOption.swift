@@ -30,7 +30,21 @@ package struct URLOption<Configuration: ServerConfiguration>: Sendable {
 extension URLOption {
     /// The option for the timeout of requests.
     package static var timeout: URLOption {
-        duration("timeout", \.requestTimeout, "the request timeout: a later reply counts as lost")
+        timeout("timeout", \.requestTimeout, explicit: \.request, "the request timeout: a later reply counts as lost")
+    }
+
+    /// An option for one of the ``ExplicitTimeouts``. Once set, it is written even with the usual value, since it then
+    /// also limits a slow DNS lookup.
+    package static func timeout(
+        _ name: String,
+        _ path: any WritableKeyPath<Configuration, Duration> & Sendable,
+        explicit: any KeyPath<ExplicitTimeouts, Duration?> & Sendable,
+        _ meaning: String
+    ) -> URLOption {
+        let plain = duration(name, path, meaning)
+        return URLOption(plain.option, read: plain.read, check: plain.check) {
+            plain.written($0) ?? $0.explicitTimeouts[keyPath: explicit]?.writtenText
+        }
     }
 
     /// The option for the wait for the first connection.

@@ -28,12 +28,12 @@ extension PostgresConfiguration: ServerConfiguration {
                 isValid: { (try? PostgresSchema(named: $0)) != nil },
                 "the schema with the locks"
             ),
-            .choice("install", \.installation, "whether a missing schema is installed"),
+            .choice("install", \.installation, "whether a missing schema is installed, and an older one upgraded"),
             .choice("pooler", \.pooler, "the pooler's mode; with transaction, or if auto finds a pooler, clients poll"),
             .choice("sslmode", \.sslMode, "whether TLS is used and verified, as in libpq"),
             .choice("channel_binding", \.channelBinding, "whether the login is bound to the TLS connection"),
             .timeout,
-            .duration("connect-timeout", \.connectTimeout, "the timeout of one connection attempt"),
+            .timeout("connect-timeout", \.connectTimeout, explicit: \.connect, "the timeout of one connection attempt"),
             .connectWait,
         ] + URLOption.security
 

@@ -30,7 +30,12 @@ extension RedisConfiguration: ServerConfiguration {
                 "the prefix of every lock name"
             ),
             .timeout,
-            .duration("connect-timeout", \.connectTimeout, "the timeout for connecting to a server"),
+            .timeout(
+                "connect-timeout",
+                \.connectTimeout,
+                explicit: \.connect,
+                "the timeout for connecting to a server"
+            ),
             .connectWait,
             .number(
                 "replicas",

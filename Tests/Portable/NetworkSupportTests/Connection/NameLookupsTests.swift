@@ -124,10 +124,10 @@ import Testing
         #expect(scene.timeout == .seconds(seconds))
     }
 
-    @Test func `A timeout in code holds, and leaves the configuration equal to the default one`() async throws {
+    @Test func `A timeout in code holds, and so makes the configuration differ from the default one`() async throws {
         var configuration = RedisConfiguration()
         configuration.requestTimeout = .seconds(5)
-        #expect(Set([configuration, RedisConfiguration()]).count == 1)
+        #expect(configuration != RedisConfiguration())
         let scene = Scene(configuration)
         try await scene.resolve(to: "10.0.0.1", after: .seconds(2))
         #expect(scene.timeout == .seconds(5))
