@@ -21,8 +21,9 @@ struct SchemaCommand: AsyncParsableCommand {
             The first lock installs the schema if its role may. Otherwise an administrator or a migration does. \
             The top of the SQL lists the grants for other roles.
 
-            Clients never upgrade the schema. An upgrade keeps holders, waiters and grants. If a dump or a long \
-            transaction is in its way, it changes nothing and fails; retry later.
+            A client upgrades an older schema if its role owns the routines, and otherwise refuses it. An upgrade \
+            keeps holders, waiters and grants. If a dump or a long transaction is in its way, this command changes \
+            nothing and fails; retry later.
             """
     )
 

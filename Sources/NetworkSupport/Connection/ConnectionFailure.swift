@@ -28,9 +28,11 @@ package struct ConnectionFailure: Error, Hashable, Sendable {
     package private(set) var isReset = false
     /// Whether the other side has closed it.
     package var isClosedByServer = false
-    /// Whether the server is there, and only takes no more connections: it is worth to wait for longer than for one
-    /// that is not.
+    /// Whether the server is there, and only takes no more connections for now: it is worth to wait for longer than for
+    /// one that is not.
     package var isFull = false
+    /// The pause before the next round, in place of the usual one. While it is short, a passing failure ends no wait.
+    package var retryAfter: Duration?
     /// Whether a proxy has rejected the login without saying if that is final.
     package var mayBeDenial = false
     /// Whether the address may lead to a suitable server the next time, as that of a load balancer does.

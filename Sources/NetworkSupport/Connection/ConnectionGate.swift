@@ -175,9 +175,9 @@ public import Synchronization
     /// One address has failed.
     func attemptFailed(_ failure: ConnectionFailure) { log("Cannot connect", failure) }
 
-    /// A login was rejected, and the next one may have a newer password: ends no wait.
-    func loginWillBeRetried(after denial: ConnectionFailure) {
-        var failure = denial
+    /// The next round may well succeed, as with a newer password after a rejected login: ends no wait.
+    func willBeRetried(after cause: ConnectionFailure) {
+        var failure = cause
         failure.kind = .passing
         state.withLock { state in
             state.lastError = failure.lockError(store: store)

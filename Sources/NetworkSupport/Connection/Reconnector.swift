@@ -182,10 +182,15 @@ package final class Reconnector<Connection: Sendable> {
         case .attemptFailed(let failure): gate.attemptFailed(failure)
         case .roundFailed(let failure, let isHopeless):
             let error = owner?.roundFailed()
-            if let pause = owner?.pause(after: failure) { plan.pause(until: clock.now.advanced(by: pause)) }
+            if let pause = failure.retryAfter ?? owner?.pause(after: failure) {
+                plan.pause(until: clock.now.advanced(by: pause))
+            }
+            if failure.kind == .passing, let pause = failure.retryAfter, pause < .seconds(1) {
+                return gate.willBeRetried(after: failure)
+            }
             let isRetried = exchange(&hasQuickRetry, with: false)
             if error == nil, failure.kind == .denied, isRetried, mayHaveStaleToken {
-                return gate.loginWillBeRetried(after: failure)
+                return gate.willBeRetried(after: failure)
             }
             gate.roundFailed(
                 error ?? failure.lockError(store: gate.store),

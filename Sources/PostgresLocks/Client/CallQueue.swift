@@ -33,17 +33,15 @@ struct CallQueue: Sendable {
 
     /// Removes and returns the next batch; empty if no call waits. Calls that are already completed are dropped.
     ///
-    /// - Parameters:
-    ///   - serverPostpones: Whether the schema limits the size of a batch's statuses, so that they can share one.
-    ///   - isDistant: Whether round trips cost more than the server's work, so that full batches are best.
+    /// - Parameter isDistant: Whether round trips cost more than the server's work, so that full batches are best.
     /// - Returns: The calls, in the order in which the server is to run them.
-    mutating func nextBatch(serverPostpones: Bool = true, isDistant: Bool = false) -> [Call] {
+    mutating func nextBatch(isDistant: Bool = false) -> [Call] {
         while let call = individualRetries.popFirst() { if !call.isDone { return [call] } }
         var batch: [Call] = []
         // Without a backlog, a near server gets half a batch, and works on it while the tasks of the other half run.
         let limit = isDistant || count > Self.batchSize ? Self.batchSize : Self.batchSize / 2
         while batch.count < limit, let call = renewals.first ?? others.first {
-            let goesAlone = call.request.mustBeSentAlone(serverPostpones: serverPostpones)
+            let goesAlone = call.request.mustBeSentAlone
             if goesAlone, !call.isDone, !batch.isEmpty { break }
             if renewals.popFirst() == nil { others.removeFirst() }
             guard !call.isDone else { continue }

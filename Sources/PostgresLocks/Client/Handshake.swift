@@ -5,8 +5,9 @@ import NetworkSupport
 /// Prepares a connection for lock requests, after its login.
 ///
 /// The handshake checks that the server can hold locks, subscribes to the client's notifications unless it has to poll,
-/// and checks the version of the schema. No lock request is sent on a connection before its handshake has succeeded. A
-/// missing schema is not installed here: ``Procedure`` does that for the first request that needs it.
+/// and checks the version of the schema. An older one is upgraded or refused. No lock request is sent on a connection
+/// before its handshake has succeeded. A missing schema is not installed here: ``Procedure`` does that for the first
+/// request that needs it.
 struct Handshake: Sendable {
     /// The round trips of a first connection's handshake. The client estimates the latency from them.
     static let roundTrips = 2
@@ -16,10 +17,12 @@ struct Handshake: Sendable {
     let platform: ClientPlatform
     /// The random ID to which the server addresses messages. All connections of a store use the same.
     let client: Int64
+    private let upgrade: SchemaUpgrade
 
     init(_ configuration: PostgresConfiguration, on platform: ClientPlatform) throws(LockError) {
         (self.configuration, self.platform) = (configuration, platform)
         (schema, client) = (try PostgresSchema(named: configuration.schema), Int64(platform.random.next() >> 1))
+        upgrade = SchemaUpgrade(configuration, on: platform)
     }
 
     /// Runs the handshake. `epoch` is the number of the store's earlier connections.
@@ -32,13 +35,14 @@ struct Handshake: Sendable {
                     "the schema \(schema.name) is not installed; \(schema.installationAdvice)"
                 )
             }
+            if server.isSchemaTooOld { try await upgrade.run(on: server) }
             let presence = server.polls(configuration.pooler) ? nil : Int64(platform.random.next() >> 1)
             let caller = Caller(schema, client: client, epoch: epoch, presence: presence)
             let procedure = Procedure(caller, on: server, configuration, platform)
-            let installed = try await listen(on: server, presence: presence) {
+            let tables = try await listen(on: server, presence: presence) {
                 server.isInstalled ? try await server.checkSchema(sendingAlso: caller.preparation) : nil
             }
-            if let installed { try await procedure.finishHandshake(installed, on: server) }
+            if let tables { try await procedure.finishHandshake(tables: tables) }
             return procedure
         } catch {
             throw ConnectionFailure(inHandshake: error)

@@ -75,8 +75,8 @@ final class PostgresClient: Sendable {
 
     /// The current connection; `nil` while there is none.
     var session: Session? { connector.gate.current }
-    /// The schema as the current connection has last seen it; `nil` without a connection or a schema.
-    var installed: Procedure.Installed? { session?.procedure.installed }
+    /// The tables' mark as the current connection has last seen it; `nil` without a connection or a schema.
+    var tables: Int64? { session?.procedure.tables }
 
     /// Waits for a connection. The caller is expected to send a request next.
     func connect(_ wait: ConnectionWait) async throws -> Session {
@@ -88,7 +88,7 @@ final class PostgresClient: Sendable {
     /// Records what the server has reported of a waiter. Returns its position; `nil` if its wait has ended.
     @discardableResult
     func updatePosition(_ owner: OwnerID, ahead: Int, behind holders: SeenHolders?) -> QueuePosition? {
-        let (now, tables) = (clock.now, installed?.tables)
+        let (now, tables) = (clock.now, self.tables)
         return positions.withLock { positions in
             positions[owner]?.update(ahead: ahead, at: now)
             positions[owner]?.tables = tables
@@ -181,7 +181,7 @@ extension PostgresClient: HeartbeatSending {
                     behind: position?.holders
                 )
             }
-            let request = Request(heartbeat: heartbeat.name, waiters).seen(in: session.procedure.installed?.tables ?? 0)
+            let request = Request(heartbeat: heartbeat.name, waiters).seen(in: session.procedure.tables ?? 0)
             let call = Call(request, until: fixedDeadline, silenceLimit: limit) { [self] in
                 guard case .places(let answer, let seen) = $0, answer.places.count == claimants.count else {
                     throw MalformedAnswer()

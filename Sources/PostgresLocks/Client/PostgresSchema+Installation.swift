@@ -2,10 +2,8 @@ import DistributedLocks
 package import Logging
 import NetworkSupport
 
-// Installs or upgrades the schema: for `dlock schema --apply`, and for the first lock in a database that lacks it.
-//
-// Both run the same script in one transaction, so a failure changes nothing. Only the command upgrades: a client that
-// locks leaves an existing schema as it is.
+// Installs or upgrades the schema: for `dlock schema --apply`, for the first lock in a database that lacks it, and for
+// `SchemaUpgrade`. All run the same script in one transaction, so a failure changes nothing.
 
 extension PostgresSchema {
     static let upgradeRights = "an upgrade runs as the owner of the routines, who needs CREATE on the schema"
@@ -29,7 +27,7 @@ extension PostgresSchema {
         do {
             let platform = try ClientPlatform(for: configuration, .continuous, .system, logger)
             return try await AdminConnection.with(configuration, on: platform, outlastsSlowLookup: true) { server in
-                let before = try await server.schemaVersion()
+                let before = server.schemaVersion
                 try await server.install(
                     for: .command,
                     subscribersAreReady: subscribersAreReady,
@@ -50,9 +48,6 @@ extension PostgresSchema {
 }
 
 extension ServerState {
-    /// The version of the installed routines; `nil` if there are none. Any role can read it.
-    func schemaVersion() async throws -> Int? { try await value(SchemaScript.installedVersion).flatMap { Int($0) } }
-
     /// Runs the installation script, with `limit` as the server's statement timeout.
     func install(for caller: SchemaScript.Installer, subscribersAreReady: Bool = false, within limit: Duration)
         async throws

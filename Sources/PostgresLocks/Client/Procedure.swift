@@ -15,70 +15,49 @@ import Synchronization
 ///
 /// No batch reaches `dlock.run` before the schema's version has been checked and `finishHandshake` has succeeded.
 final class Procedure: Sendable {
-    /// What is known of the schema in the database.
-    struct Installed {
-        /// A lower bound of the schema's version, since it can be upgraded while the client is connected.
-        let version: Int
-        /// The tables' mark: the value of `dlock.tables()`, which changes when they are truncated, dropped or restored.
-        /// Requests send it back, so that the server can tell that it may have lost holders.
-        let tables: Int64
-    }
-
     /// Builds the `CALL` statement.
     let caller: Caller
     /// The connection, and what the handshake has read about its server.
     let server: ServerState
     private let configuration: PostgresConfiguration
     private let platform: ClientPlatform
-    private let installedSchema = Mutex<Installed?>(nil)
+    private let mark = Mutex<Int64?>(nil)
     private let installationProgress = Mutex<LeaseClock.Instant?>(nil)
 
     init(_ caller: Caller, on server: ServerState, _ configuration: PostgresConfiguration, _ platform: ClientPlatform) {
         (self.caller, self.server, self.configuration, self.platform) = (caller, server, configuration, platform)
     }
 
-    /// The schema as this connection has last seen it; `nil` while there is none.
-    var installed: Installed? { installedSchema.withLock { $0 } }
+    /// The tables' mark as this connection has last seen it; `nil` while there is no schema.
+    ///
+    /// It is the value of `dlock.tables()`, which changes when the tables are truncated, dropped or restored. Requests
+    /// send it back, so that the server can tell that it may have lost holders.
+    var tables: Int64? { mark.withLock { $0 } }
 
     /// When this connection last began or finished an installation of the schema; `nil` if it never has. Both count as
     /// progress of the server, and so extend the deadlines of queued requests.
     var lastInstallationProgress: LeaseClock.Instant? { installationProgress.withLock { $0 } }
 
-    /// Whether several status requests may share a batch.
-    ///
-    /// One status can have many megabytes. A recent schema bounds the reply by answering `postponed` to further ones;
-    /// an older schema does not. Without a schema all statuses are empty, so they may share a batch too.
-    var canPostponeStatuses: Bool { installed.map { $0.version >= PostgresSchema.oldestPostponingVersion } ?? true }
-
     /// Records the tables' mark from the answer to a heartbeat.
-    ///
-    /// Only version 3 and later report the mark. So if the handshake found an older schema, it has been upgraded since.
     func update(tables: Int64) {
-        installedSchema.withLock { installed in
-            installed = installed.map { Installed(version: max($0.version, 3), tables: tables) }
-        }
+        mark.withLock { $0 = tables }
     }
 
     /// Takes the last steps of the handshake, after which batches go straight to `dlock.run`.
     ///
     /// The schema must have been checked, and the statement of ``caller`` prepared. ``Handshake`` calls this if the
     /// schema exists at the login; otherwise the first batch that finds or installs the schema does.
-    func finishHandshake(_ installed: Installed, on server: ServerState) async throws {
-        // An old `dlock.run` resolves names through the session's search path, where other roles could plant code.
-        // Behind a pooler the path is left alone, since the setting could leak into the sessions of the application.
-        if installed.version < PostgresSchema.oldestSafeVersion, !caller.polls, !server.isPooled {
-            try await server.connection.rows(.simple("SET search_path = pg_catalog, pg_temp"))
-        }
+    func finishHandshake(tables: Int64) async throws {
         // After this request, the server refuses batches that are still in flight on this client's earlier connections.
         if caller.isReconnect { try await server.connection.rows(caller.statement([Request(.reconnect)])) }
-        installedSchema.withLock { $0 = installed }
+        update(tables: tables)
     }
 
     /// Runs a batch, and completes with its result: a line for each request, then any messages for this client.
     ///
     /// Call it on the event loop, and only after the previous batch has completed. `completion` runs on the event loop.
     func call(_ requests: [Request], then completion: @escaping @Sendable (Result<String, any Error>) -> Void) {
-        guard installed == nil else {
+        guard tables == nil else {
             return server.connection.bound.value.send(caller.statement(requests)) { reply in
                 // The result is the only column of the only row.
                 completion(reply.map { $0.first?.first.flatMap { $0 } ?? "" })
@@ -115,8 +94,9 @@ final class Procedure: Sendable {
             server = try await readServerState()
         }
         return try await disconnectingOnError {
-            let installed = try await server.checkSchema(sendingAlso: caller.preparation)
-            try await finishHandshake(installed, on: server)
+            // The handshake of the next connection upgrades or refuses it.
+            if server.isSchemaTooOld { throw ConnectionFailure(.passing, "an older schema has been installed") }
+            try await finishHandshake(tables: server.checkSchema(sendingAlso: caller.preparation))
             return nil
         }
     }

@@ -32,6 +32,9 @@ struct ServerState: Sendable {
     var version: Int64 { number("version") / 10_000 }
     var time: UnixTime { UnixTime(microseconds: number("time")) }
     var isInstalled: Bool { values["installed"] == "true" }
+    /// The version of the installed routines; `nil` if there are none.
+    var schemaVersion: Int? { values["schema-version"].flatMap { Int($0) } }
+    var isSchemaTooOld: Bool { isInstalled && schemaVersion.map { $0 < PostgresSchema.version } == true }
     /// Whether a pooler or proxy is in between: the pid that the login announced is not that of the server process.
     var isPooled: Bool { values["process"] != connection.process?.description }
 
@@ -44,29 +47,16 @@ struct ServerState: Sendable {
     /// Runs such a query, and returns the first column of its first row.
     func value(_ sql: String) async throws -> String? { try await connection.rows(query(sql)).first?.first ?? nil }
 
-    /// Checks that this client may use the installed schema.
+    /// Checks that this client may use the installed schema, which must not be too old.
     ///
     /// - Parameter next: A statement that shares the round trip.
-    /// - Returns: The schema's version, and the mark by which a client notices that the tables were replaced.
+    /// - Returns: The mark by which a client notices that the tables were replaced.
     /// - Throws: `ConnectionFailure`, or the error of a statement.
     @discardableResult
-    func checkSchema(sendingAlso next: Statement? = nil) async throws -> Procedure.Installed {
-        // A logical replica is refused: its locks would not exclude the publisher's, and a duplicate key would stop the
-        // replication.
-        if values["has-subscriptions"] == "true", let name = try await value(Self.subscription) {
-            let remedy = "lock on the publisher, disable the subscription, or use another lock-schema"
-            throw ConnectionFailure(.passing, "the subscription \(excerpt(name)) writes to the schema; \(remedy)")
-        }
-        // Every version of the schema accepts the filenode of the table `claims` in place of the mark.
-        let file = number("file")
-        let mark = values["has-mark"] == "true" ? "dlock.tables()" : "\(file)"
-        let statements = [query("SELECT version, oldest_client, \(mark) FROM dlock.meta"), next].compactMap(\.self)
-        guard let row = try await connection.rows(statements).first else {
-            // From version 3 on, `meta` may be empty.
-            if let version = try await schemaVersion(), version >= 3 { return .init(version: version, tables: file) }
-            throw ConnectionFailure(.failed, "the table \(schema.name).meta is empty; run 'dlock schema --apply'")
-        }
-        let numbers = row.compactMap { $0.flatMap { Int($0) } }
+    func checkSchema(sendingAlso next: Statement? = nil) async throws -> Int64 {
+        try await refuseSubscriber()
+        let statements = [query(Self.meta), next].compactMap(\.self)
+        let numbers = try await connection.rows(statements).first?.compactMap { $0.flatMap { Int64($0) } } ?? []
         guard numbers.count == 3 else { throw MalformedAnswer() }
         guard numbers[1] <= PostgresSchema.version else {
             let found = "the schema \(schema.name) has version \(numbers[0]), which is too new for this client"
@@ -75,7 +65,15 @@ struct ServerState: Sendable {
                 "\(found) (version \(PostgresSchema.version)); upgrade dlock or the library"
             )
         }
-        return .init(version: numbers[0], tables: Int64(numbers[2]))
+        return numbers[2]
+    }
+
+    /// Refuses a logical replica: its locks would not exclude the publisher's, and a duplicate key would stop the
+    /// replication.
+    func refuseSubscriber() async throws {
+        guard values["has-subscriptions"] == "true", let name = try await value(Self.subscription) else { return }
+        let remedy = "lock on the publisher, disable the subscription, or use another lock-schema"
+        throw ConnectionFailure(.passing, "the subscription \(excerpt(name)) writes to the schema; \(remedy)")
     }
 
     /// Refuses a Pgpool-II that sends each statement to all nodes, where each node would draw its own fencing token.
@@ -94,19 +92,20 @@ struct ServerState: Sendable {
     private func number(_ name: String) -> Int64 { values[name].flatMap { Int64($0) } ?? 0 }
 
     private static let sql = """
-        WITH s AS (SELECT oid FROM pg_namespace WHERE nspname = 'dlock'),
-             t AS (SELECT relname, relfilenode FROM pg_class
-                    WHERE relname IN ('meta', 'claims') AND relnamespace = (TABLE s))
         VALUES ('version', current_setting('server_version_num')), ('process', pg_backend_pid()::text),
                ('read-only', current_setting('transaction_read_only')), ('port', current_setting('port')),
                ('time', (date_part('epoch', clock_timestamp()) * 1e6)::bigint::text),
-               ('installed', EXISTS (SELECT FROM t WHERE relname = 'meta')::text),
-               ('file', (SELECT relfilenode FROM t WHERE relname = 'claims')::text),
-               ('has-mark', EXISTS (SELECT FROM pg_proc WHERE proname = 'tables' AND pronamespace = (TABLE s)
-                                       AND has_function_privilege(oid, 'EXECUTE'))::text),
+               ('installed', EXISTS (SELECT FROM pg_class JOIN pg_namespace n ON n.oid = relnamespace
+                                      WHERE nspname = 'dlock' AND relname = 'meta')::text),
+               ('schema-version', (\(SchemaScript.installedVersion))::text),
                ('has-subscriptions', (pg_relation_size('pg_subscription_rel') > 0
                                       AND has_table_privilege('pg_subscription_rel', 'SELECT')
                                       AND has_column_privilege('pg_subscription', 'subname', 'SELECT'))::text)
+        """
+
+    /// Returns one row also if the table is empty, as after a dump without data.
+    private static let meta = """
+        SELECT coalesce(max(version), 0), coalesce(max(oldest_client), 0), dlock.tables() FROM dlock.meta
         """
 
     /// Finds a subscription that writes to the schema. The query is separate, since a server may hide these catalogs.

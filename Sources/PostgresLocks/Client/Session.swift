@@ -108,10 +108,7 @@ final class Session: Sendable {
                 state.delayTimer = timers.schedule(at: end) { self.endDelay() }
                 return []
             }
-            state.batch = state.queue.nextBatch(
-                serverPostpones: procedure.canPostponeStatuses,
-                isDistant: state.batchingDelay.isDistant
-            )
+            state.batch = state.queue.nextBatch(isDistant: state.batchingDelay.isDistant)
             state.isBusy = !state.batch.isEmpty
             state.silenceDeadline = state.batch.lazy.map { $0.silenceLimit }.min().map(now.advanced(by:))
             if let end = state.silenceDeadline { scheduleCheck(at: end, &state) }

@@ -41,9 +41,9 @@ public struct PostgresConfiguration: Hashable, Sendable {
         case transaction
     }
 
-    /// Whether a client installs a missing schema.
+    /// Whether a client installs a missing schema, and upgrades an older one.
     public enum Installation: String, CaseIterable, Sendable {
-        /// On first use.
+        /// On first use. Only the owner of the routines upgrades, and only if no publication covers the schema.
         case auto
         /// An administrator runs ``PostgresSchema/sql``.
         case never
@@ -60,7 +60,7 @@ public struct PostgresConfiguration: Hashable, Sendable {
     public var database: String?
     /// The schema with the locks. All clients of a lock must use the same.
     public var schema = "dlock"
-    /// Whether a missing schema is installed.
+    /// Whether a missing schema is installed, and an older one upgraded.
     public var installation = Installation.auto
     /// The connection pooler between the client and the server.
     public var pooler = Pooler.auto

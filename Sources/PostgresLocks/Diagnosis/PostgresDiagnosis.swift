@@ -4,8 +4,8 @@ import NetworkSupport
 
 /// Runs the checks of `dlock doctor` for PostgreSQL: queries the server, and has the `…Rules` types judge the results.
 ///
-/// The checks never install the schema. A trial lock is taken last, and only if the schema exists and no check has
-/// found the server unfit.
+/// The checks never install or upgrade the schema. A trial lock is taken last, and only if the schema is ready and no
+/// check has found the server unfit.
 struct PostgresDiagnosis {
     private let configuration: PostgresConfiguration
     /// The doctor's options: the lease to check for, the clocks and the logger.
@@ -16,12 +16,12 @@ struct PostgresDiagnosis {
         do {
             let platform = try ClientPlatform(for: configuration, checkup.clock, checkup.random, checkup.logger)
             let diagnosis = Self(configuration: configuration, checkup: checkup, platform: platform)
-            let (findings, isInstalled) = try await AdminConnection.with(configuration, on: platform) {
-                (try await diagnosis.examine($0), $0.isInstalled)
+            let (findings, isReady) = try await AdminConnection.with(configuration, on: platform) {
+                (try await diagnosis.examine($0), $0.isInstalled && !$0.isSchemaTooOld)
             }
             guard findings.isFit else { return findings + [.skippedTrial] }
-            guard isInstalled else {
-                let remedy = "Run the doctor again after the first lock, which installs the schema."
+            guard isReady else {
+                let remedy = "Run the doctor again after the first lock, which installs or upgrades the schema."
                 return findings + [Finding.Check.trial.unseen("no lock was tried", remedy: remedy)]
             }
             let trial = await checkup.trial(of: checkup.scratchName()) { _ in
@@ -60,11 +60,12 @@ struct PostgresDiagnosis {
     }
 
     private func examineSchema(_ server: ServerState) async throws -> [Finding] {
-        let values = try await server.connection.values(server.query(SchemaRules.sql))
+        let values = try await server.connection.values(server.query("\(SchemaRules.sql);\n\(UpgradeObstacle.sql)"))
         let findings = SchemaRules(schema: server.schema, installation: configuration.installation, values: values)
             .findings
         do {
-            if server.isInstalled, findings.isFit { try await server.checkSchema() }
+            guard server.isInstalled, findings.isFit else { return findings }
+            if server.isSchemaTooOld { try await server.refuseSubscriber() } else { try await server.checkSchema() }
             return findings
         } catch {
             return [

@@ -21,7 +21,6 @@ struct SchemaRules {
           ('owner', pg_get_userbyid(coalesce((SELECT proowner FROM r WHERE proname = 'step' LIMIT 1),
                                              (SELECT nspowner FROM s)))::text),
           ('version', (\(SchemaScript.installedVersion))::text),
-          ('publication', (\(SchemaScript.publication))::text),
           ('objects', array_to_string(ARRAY(
               SELECT proname FROM r UNION ALL SELECT relname FROM t
                WHERE NOT EXISTS (SELECT FROM pg_index WHERE indexrelid = t.oid AND NOT indisvalid) LIMIT 1000), ' ')),
@@ -44,7 +43,7 @@ struct SchemaRules {
 
     let schema: PostgresSchema
     let installation: PostgresConfiguration.Installation
-    /// The result of ``sql``.
+    /// The results of ``sql`` and of ``UpgradeObstacle/sql``.
     let values: [String: String]
 
     var findings: [Finding] {
@@ -63,27 +62,15 @@ struct SchemaRules {
 
     private func finding(for version: Int) -> Finding {
         let found = "\(schema.name), version \(version), owned by \(excerpt(values["owner"] ?? ""))"
-        if version < PostgresSchema.oldestSafeVersion {
-            return upgradeWarning(
-                "\(found); this version has a security hole",
-                why: "Before version \(PostgresSchema.oldestSafeVersion), a role that may lock can run its own code "
-                    + "as the owner of the routines."
-            )
-        }
-        if version < PostgresSchema.oldestVersionForLostHolders {
-            return upgradeWarning(
-                "\(found); in this version a waiter can run beside a lost holder",
-                why: "Before version \(PostgresSchema.oldestVersionForLostHolders), waiters do not wait out a holder "
-                    + "that a restore or a failover has lost, if it is in a pool or other holders are left."
-            )
-        }
         guard version < PostgresSchema.version else { return Self.check.ok(found) }
-        return Self.check.ok("\(found); dlock schema --apply upgrades it to version \(PostgresSchema.version)")
-    }
-
-    private func upgradeWarning(_ found: String, why: String) -> Finding {
-        let remedy = "Upgrade it with 'dlock schema --apply', as that owner. Holders and older clients keep working."
-        return Finding.Check(Self.check.name, why: why).warning(found, remedy: remedy)
+        let need = "\(found); this client needs version \(PostgresSchema.version)"
+        guard let obstacle = UpgradeObstacle(values, installation) else {
+            return Self.check.warning(
+                "\(need), and upgrades it with its first request",
+                remedy: "To upgrade it now, run 'dlock schema --apply'."
+            )
+        }
+        return Self.check.unfit("\(need), but \(obstacle.cause)", remedy: "To upgrade it, \(obstacle.remedy).")
     }
 
     private var absence: Finding {

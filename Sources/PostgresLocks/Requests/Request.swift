@@ -117,9 +117,9 @@ struct Request: Sendable {
     }
 
     /// Whether the request needs a batch of its own, since it or its answer can be large.
-    func mustBeSentAlone(serverPostpones: Bool) -> Bool {
+    var mustBeSentAlone: Bool {
         switch operation {
-        case .status, .watch: !(isPostponable && serverPostpones)
+        case .status, .watch: !isPostponable
         case .list, .force: true
         default: fields.count > 8_192
         }

@@ -69,15 +69,15 @@ struct WordReader {
         return HeartbeatAnswer(blocker: blocker, places: places)
     }
 
-    /// Reads the end of the answer to a heartbeat: the longest lease and the last token. Version 3 of the schema sends
-    /// no token.
+    /// Reads the end of the answer to a heartbeat: the longest lease, and the last token if the request has asked for
+    /// it.
     mutating func seenHolders() throws(MalformedAnswer) -> SeenHolders {
         let lease = try duration()
         return SeenHolders(longestLease: lease, token: isEmpty ? nil : try token())
     }
 
-    /// Reads the end of the answer to a watch: the mark that changes when the tables are replaced. Schemas before
-    /// version 6 send none.
+    /// Reads the end of the answer to a watch: the mark that changes when the tables are replaced. A plain
+    /// status has none.
     mutating func seenTables() throws(MalformedAnswer) -> Int64? {
         guard !isEmpty, try next() == "seen" else { return nil }
         return try number() as Int64

@@ -2,16 +2,11 @@ public import DistributedLocks
 
 /// The tables and functions that a ``PostgresStore`` needs in its database.
 ///
-/// By default the first acquire installs them. Use ``sql`` to install or upgrade them yourself, as in a migration.
+/// By default the first acquire installs them, and a client that runs as their owner upgrades an older version. Use
+/// ``sql`` to do either yourself, as in a migration.
 public struct PostgresSchema: Hashable, Sendable {
-    /// The version that this library installs.
+    /// The version that this library installs, and the oldest one that it uses.
     public static let version = 7
-    /// Older versions resolve names through search paths that other roles control: see SECURITY.md.
-    static let oldestSafeVersion = 4
-    /// In older versions, some waiters do not wait out a holder that a restore or a failover has lost.
-    static let oldestVersionForLostHolders = 6
-    /// Older versions do not limit the answer to a batch of statuses.
-    static let oldestPostponingVersion = 7
 
     /// The name of the schema.
     public let name: String

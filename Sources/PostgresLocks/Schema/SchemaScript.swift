@@ -19,9 +19,14 @@ struct SchemaScript {
          UNION ALL SELECT pubname FROM pg_catalog.pg_publication_tables WHERE schemaname = 'dlock' LIMIT 1
         """
 
-    /// Who runs the SQL: a client's first lock, `dlock schema --apply`, or a tool that got the script as text.
+    /// Who runs the SQL.
     enum Installer {
-        case client, command, script
+        /// A client's first lock. It leaves an existing schema as it is.
+        case client
+        /// `dlock schema --apply`, or a client that upgrades an older schema.
+        case command
+        /// A tool that got the script as text.
+        case script
     }
 
     var version = PostgresSchema.version

@@ -25,7 +25,7 @@ final class LossChecks: Sendable {
 
     /// Remembers in which tables a lock has just been granted.
     func recordGrant() {
-        tables.withLock { $0 = client.installed?.tables }
+        tables.withLock { $0 = client.tables }
     }
 
     /// Asks the server whether a claim is held, and extends its lease if `ttl` is given. Raises the holder's signal for

@@ -70,11 +70,10 @@ final class Parking: Sendable {
         return client.positions.withLock { $0.count <= CallQueue.batchSize ? Array($0.values) : [] }
     }
 
-    /// Whether the schema supports parking, and the client can expect to log in again.
+    /// Whether the client can expect to log in again.
     private func canPark(_ procedure: Procedure) -> Bool {
-        guard procedure.installed?.version ?? 0 >= 3 else { return false }
         // A clear-text password may be a token that expires. Only a file or a closure gets a new one.
-        return switch client.configuration.credentials?.secret.source {
+        switch client.configuration.credentials?.secret.source {
         case nil, .file, .provider: true
         default: procedure.server.connection.method != .clearText
         }

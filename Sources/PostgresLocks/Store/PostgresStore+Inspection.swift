@@ -20,7 +20,7 @@ extension PostgresStore {
         observers.add(signal, for: name)
         let longest = signal.coversLeases ? Self.leaseCheckInterval : Request.watchTime
         // No message announces the installation of the schema, so without one the reader polls every second.
-        let limit = clock.now.advanced(by: client.installed == nil ? .seconds(1) : longest)
+        let limit = clock.now.advanced(by: client.tables == nil ? .seconds(1) : longest)
         let status = try await watch(name)
         // No message announces an expiry, so the reader is also woken when the first lease ends.
         let expiries = status.holders.compactMap { $0.remaining.map(clock.now.advanced(by:)) }

@@ -12,7 +12,7 @@ import Testing
     @Test(arguments: [false, true])
     func `A blocked client leaves no server process waiting, and no setting`(isPooled: Bool) async throws {
         let schema = try await TestSchema.new()
-        try await schema.installVersion1()
+        try await schema.install()
         try await TestPooler.with(schema.server, settings: TestPooler.rotation) { pooler in
             let blocker = try await schema.connect()
             try await blocker.run("BEGIN; LOCK dlock.meta")

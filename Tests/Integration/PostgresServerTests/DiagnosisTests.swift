@@ -24,15 +24,6 @@ import Testing
         #expect(try await schema.sql("TABLE dlock.locks").isEmpty)
     }
 
-    @Test(arguments: [4, 5])
-    func `The doctor warns of a schema whose waiters can run beside a lost holder`(version: Int) async throws {
-        let schema = try await TestSchema.new()
-        try await schema.connect().run(TestSchema.releasedSQL(version: version))
-        let findings = try await StoreKind.postgres.diagnose(schema.url())
-        findings.expect(.warning, "schema", saying: "beside a lost holder")
-        #expect(findings.remedy("schema").contains("dlock schema --apply"))
-    }
-
     @Test func `The doctor names the owner of the routines, whose rights requests have`() async throws {
         let schema = try await TestSchema.new()
         try await schema.install()

@@ -82,10 +82,8 @@ import Testing
         }
     }
 
-    @Test(arguments: [false, true])
-    func `A watched holder that has ended delays nobody`(isOldSchema: Bool) async throws {
+    @Test func `A watched holder that has ended delays nobody`() async throws {
         let schema = try await TestSchema.new()
-        if isOldSchema { try await schema.connect().run(TestSchema.releasedSQL(version: 5)) }
         try await withWatcher(of: "a", in: schema) { _, pool in
             try await schema.sql("UPDATE dlock.claims SET expires = 0")
             #expect(try await pool.withResourceIfAvailable { resource, _ in resource } == 0)

@@ -36,7 +36,9 @@ import Testing
 
     private func expectReplication(_ source: TestSchema, _ target: TestSchema) async throws {
         if try await source.exists {
-            try await source.lockOnce()
+            let claim = SQLClaim("a", on: try await source.connect())
+            try await claim.acquire()
+            try await claim.release()
             try await source.sql("UPDATE dlock.names SET token = token + 3600e6")
             try await source.sql(#"CALL dlock.run('[{"op":"sweep"}]')"#)
         }
@@ -77,12 +79,18 @@ import Testing
             try await target.sql("TRUNCATE dlock.meta")
             try await subscribe(target, to: source)
             await expectError("storeFailed", saying: "--subscribers-ready") { try await source.upgrade() }
+            await expectError("storeFailed", saying: "--subscribers-ready") { try await source.lockOnce() }
+            await expectError("unreachable", saying: "lock on the publisher") {
+                try await PostgresStore(target.url()).list()
+            }
+            try await StoreKind.postgres.diagnose(target.url()).expect(.unfit, "schema", saying: "the publisher")
             try await source.connect().run(PostgresSchema().sql)
             #expect(try await source.sql("SELECT version FROM dlock.meta") == ["1"])
 
             try await target.upgrade()
             try await expectReplication(source, target)
             try await source.upgrade(subscribersAreReady: true)
+            try await source.lockOnce()
             try await expectReplication(source, target)
             let state = "TABLE dlock.meta"
             try await target.waitFor(source.sql(state), from: state)

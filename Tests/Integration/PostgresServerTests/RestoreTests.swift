@@ -42,7 +42,7 @@ import Testing
             try await dump(schema, "--schema-only", "--no-acl")()
             let findings = try await StoreKind.postgres.diagnose(schema.url())
             findings.expect(.ok, "trial")
-            // Clients of 0.2.0 need the row of `dlock.meta`, so it must exist after the restore and after a truncation.
+            // The row of `dlock.meta` is back after the restore and after a truncation.
             #expect(try await schema.sql("TABLE dlock.meta; \(Self.truncation); TABLE dlock.meta").count == 2)
             findings.expect(.warning, "privileges", saying: "PUBLIC")
             // Runs the SQL that the remedy advises.
@@ -137,23 +137,10 @@ import Testing
         let store = try PostgresStore(schema.url())
         try await closing(LockService(store)) { service in
             try await service.lock("a").expectFree()
-            let tables = try #require(store.client.installed?.tables)
+            let tables = try #require(store.client.tables)
             try await schema.sql(action)
             #expect(try await returningWaiter(to: schema, tables: "\(tables)") == result)
         }
-    }
-
-    @Test(arguments: [(false, "granted"), (true, "queued")])
-    func `The table identity that schema version 3 reported still detects a truncation after an upgrade`(
-        isTruncated: Bool,
-        _ result: String
-    ) async throws {
-        let schema = try await TestSchema.new()
-        try await schema.installVersion3()
-        let tables = try await schema.sql("SELECT dlock.tables()")[0]
-        try await schema.upgrade()
-        if isTruncated { try await schema.sql("TRUNCATE dlock.claims") }
-        #expect(try await returningWaiter(to: schema, tables: tables) == result)
     }
 
     @Test func `A restored claim lasts as long as the longest lease that a waiter has seen`() async throws {

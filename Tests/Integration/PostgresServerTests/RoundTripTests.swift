@@ -48,14 +48,12 @@ import Testing
         }
     }
 
-    /// Schema version 3 does not limit the size of an answer, so there each status needs a batch of its own.
-    @Test(arguments: [false, true])
-    func `Statuses share a batch if the schema bounds its answer`(isOld: Bool) async throws {
-        if isOld { try await schema.installVersion3() } else { try await schema.install() }
+    @Test func `Statuses share a batch`() async throws {
+        try await schema.install()
         try await withStore { store, proxy in
             let requests = try (0..<20).map { Request(.status, try LockName("a\($0)")).postponable() }
             for call in try await send(requests, with: store.client) { try await call.reply() }
-            #expect(proxy.requests.count { $0.has("status") } == (isOld ? 20 : 1))
+            #expect(proxy.requests.count { $0.has("status") } == 1)
         }
     }
 

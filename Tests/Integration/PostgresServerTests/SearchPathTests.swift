@@ -34,12 +34,13 @@ import Testing
 
             for schema in oldSchemas {
                 let findings = try await StoreKind.postgres.diagnose(schema.url(as: "admin"))
-                findings.expect(.ok, "trial")
+                findings.expect(.warning, "schema")
             }
+            try await oldSchemas[0].lockOnce(at: oldSchemas[0].patientURL(as: "admin"))
             let printed = server.newSchema()
             try await printed.sql(PostgresSchema().sql)
             let automatic = server.newSchema()
-            try await automatic.lockOnce(at: automatic.url(as: "admin", "connect-timeout=30s", "timeout=30s"))
+            try await automatic.lockOnce(at: automatic.patientURL(as: "admin"))
             for schema in oldSchemas + [server.schema] { try await schema.upgrade(as: "admin") }
 
             for schema in oldSchemas + [server.schema] {
@@ -183,17 +184,14 @@ import Testing
         try await database.run("GRANT SELECT ON dlock.locks TO PUBLIC, pg_monitor")
         let grants = "SELECT unnest(relacl)::text FROM pg_class WHERE oid = 'dlock.locks'::regclass ORDER BY 1"
         let granted = try await database.run(grants)
-        try await schema.withServices { service, _ in
-            let lease = try await service.lock("a").acquire()
-            let isRecent = "SELECT since > '2020-01-01' FROM dlock.locks"
-            #expect(try await database.run(isRecent) == ["f"])
-            #expect(try await foreignObjects(of: schema) == ["\(helpers).to_timestamp(numeric)"])
-            try await schema.upgrade(as: "admin")
-            #expect(try await database.run(isRecent) == ["t"])
-            #expect(try await foreignObjects(of: schema) == [])
-            #expect(try await database.run(grants) == granted)
-            await lease.release()
-        }
+        try await SQLClaim("a", on: database).acquire()
+        let isRecent = "SELECT since > '2020-01-01' FROM dlock.locks"
+        #expect(try await database.run(isRecent) == ["f"])
+        #expect(try await foreignObjects(of: schema) == ["\(helpers).to_timestamp(numeric)"])
+        try await schema.upgrade(as: "admin")
+        #expect(try await database.run(isRecent) == ["t"])
+        #expect(try await foreignObjects(of: schema) == [])
+        #expect(try await database.run(grants) == granted)
     }
 
     @Test func `The installation and the guard keep the path of their transaction`() async throws {
@@ -218,11 +216,12 @@ import Testing
         let usual = try await schema.sql("SHOW search_path")
         // The application gets the server process that the client has used.
         try await TestPooler.with(schema.server, settings: ["default_pool_size = 1"]) { pooler in
-            let url = schema.url(at: pooler.address)
+            let url = schema.patientURL(at: pooler.address)
+            // The client upgrades the schema first.
             try await schema.lockOnce(at: url)
             // With the wrong mode in the URL, the client also listens.
             try await schema.lockOnce(at: schema.url(at: pooler.address, "pooler=session"))
-            try await schema.upgrade(at: pooler.address)
+            try await schema.apply(at: pooler.address)
             try await StoreKind.postgres.diagnose(url).expect(.ok, "trial")
             #expect(try await schema.connect(at: pooler.address).run("SHOW search_path") == usual)
         }

@@ -7,7 +7,7 @@ import Testing
 
 @testable import ServerSupport
 
-/// Today's client on the data of earlier versions, before and after the upgrade: see `Tests/StoredData`.
+/// Today's client on the data of earlier versions, after the upgrade of the schema: see `Tests/StoredData`.
 @Suite struct StoredDataTests {
     private static let folder = "4e0df35/postgres"
     private static let ttl = Duration.seconds(600)
@@ -24,7 +24,6 @@ import Testing
 
     /// Runs a server whose clock starts at the time of the dump, plus an offset.
     private func withData(
-        _ isUpgraded: Bool,
         offset: Duration = .zero,
         from folder: String = Self.folder,
         _ body: (LockService, SQLConnection) async throws -> Void
@@ -38,25 +37,23 @@ import Testing
             let database = try await server.schema.connect()
             try await database.run(StoredData.text("\(folder)/schema.sql"))
             try await database.run("DELETE FROM dlock.meta; " + StoredData.text("\(folder)/rows.sql"))
-            if isUpgraded { try await server.schema.upgrade() }
+            try await server.schema.upgrade()
             try await closing(LockService(try PostgresStore(server.schema.url()))) { try await body($0, database) }
             withExtendedLifetime(database) {}
         }
     }
 
-    @Test(arguments: [false, true])
-    func `Holders, waiters and pools are seen as the version that wrote them saw them`(isUpgraded: Bool) async throws {
+    @Test func `Holders, waiters and pools are seen as the version that wrote them saw them`() async throws {
         // The waiters count as alive: they have missed no heartbeat, and their advisory locks are held.
-        try await withData(isUpgraded, offset: .zero - Self.ttl) { service, database in
+        try await withData(offset: .zero - Self.ttl) { service, database in
             try await database.run("SELECT pg_advisory_lock(presence) FROM dlock.claims")
             let found = try await service.list().map(ListedStatus.init)
             #expect(found == listed && found.count == 10)
         }
     }
 
-    @Test(arguments: [false, true])
-    func `Held names and resources stay held`(isUpgraded: Bool) async throws {
-        try await withData(isUpgraded) { service, _ in
+    @Test func `Held names and resources stay held`() async throws {
+        try await withData { service, _ in
             for name in listed.map(\.name) {
                 #expect(try await service.lock(name).withLockIfAvailable { _ in name } == nil)
             }
@@ -67,9 +64,8 @@ import Testing
         }
     }
 
-    @Test(arguments: [false, true])
-    func `Names are free when the leases of the dead have ended`(isUpgraded: Bool) async throws {
-        try await withData(isUpgraded, offset: Self.ttl + .seconds(30)) { (service, _) throws in
+    @Test func `Names are free when the leases of the dead have ended`() async throws {
+        try await withData(offset: Self.ttl + .seconds(30)) { (service, _) throws in
             for name in listed.map(\.name) {
                 #expect(try await service.lock(name).withLockIfAvailable { _ in name } == name)
             }
@@ -77,9 +73,8 @@ import Testing
         }
     }
 
-    @Test(arguments: [false, true])
-    func `Tokens increase although the clock was set back`(isUpgraded: Bool) async throws {
-        try await withData(isUpgraded, offset: .seconds(-3_600)) { service, _ in
+    @Test func `Tokens increase although the clock was set back`() async throws {
+        try await withData(offset: .seconds(-3_600)) { service, _ in
             for status in listed {
                 let last = try #require(status.holders.compactMap(\.token).max())
                 _ = try await service.forceRelease(status.name)
@@ -89,9 +84,8 @@ import Testing
         }
     }
 
-    @Test(arguments: [false, true])
-    func `Finished slots and periods are remembered`(isUpgraded: Bool) async throws {
-        try await withData(isUpgraded) { service, _ in
+    @Test func `Finished slots and periods are remembered`() async throws {
+        try await withData { service, _ in
             let runs = Recorder<String>()
             try await service.lock("nightly").once(per: .seconds(86_400)) { _ in runs.add("nightly") }
             try await service.lock("monthly").once(each: .month, zone: "Europe/Berlin") { _ in runs.add("monthly") }
@@ -104,9 +98,8 @@ import Testing
         }
     }
 
-    @Test(arguments: [false, true])
-    func `Detached leases are renewed, guarded and released`(isUpgraded: Bool) async throws {
-        try await withData(isUpgraded) { service, database in
+    @Test func `Detached leases are renewed, guarded and released`() async throws {
+        try await withData { service, database in
             let leases = try StoredData("\(Self.folder)/leases").lines.compactMap { DetachedLease($0[0]) }
             #expect(leases.map(\.name.text) == ["deploy", "deploy/read", "deploy/permit"])
             for detached in leases {
@@ -122,32 +115,32 @@ import Testing
         }
     }
 
-    @Test(arguments: StoredScene.commits, [false, true])
-    func `Holders, waiters, pools, sequences and histories of a scene are read whole`(commit: String, isUpgraded: Bool)
+    @Test(arguments: StoredScene.commits)
+    func `Holders, waiters, pools, sequences and histories of a scene are read whole`(commit: String)
         async throws
     {
         let scene = try StoredScene("\(commit)/postgres")
-        try await withData(isUpgraded, offset: .zero - Self.ttl, from: scene.folder) { service, database in
+        try await withData(offset: .zero - Self.ttl, from: scene.folder) { service, database in
             try await database.run("SELECT pg_advisory_lock(presence) FROM dlock.claims")
             try await scene.expectAlive(in: service)
             try await scene.expectDetachedLeases(in: service)
         }
     }
 
-    @Test(arguments: StoredScene.commits, [false, true])
-    func `Sequences, histories and jobs of a scene go on when the leases have ended`(commit: String, isUpgraded: Bool)
+    @Test(arguments: StoredScene.commits)
+    func `Sequences, histories and jobs of a scene go on when the leases have ended`(commit: String)
         async throws
     {
         let scene = try StoredScene("\(commit)/postgres")
-        try await withData(isUpgraded, offset: Self.ttl * 2, from: scene.folder) { service, _ in
+        try await withData(offset: Self.ttl * 2, from: scene.folder) { service, _ in
             try await scene.expectEnded(in: service)
         }
     }
 
-    @Test(arguments: StoredScene.commits, [false, true])
-    func `Tokens of a scene increase although the clock was set back`(commit: String, isUpgraded: Bool) async throws {
+    @Test(arguments: StoredScene.commits)
+    func `Tokens of a scene increase although the clock was set back`(commit: String) async throws {
         let scene = try StoredScene("\(commit)/postgres")
-        try await withData(isUpgraded, offset: .seconds(-3_600), from: scene.folder) { service, _ in
+        try await withData(offset: .seconds(-3_600), from: scene.folder) { service, _ in
             try await scene.expectHigherTokensAfterForcedReleases(in: service)
         }
     }

@@ -1,5 +1,4 @@
 import DistributedLocks
-import Foundation
 import NetworkSupport
 import TestSupport
 import Testing
@@ -8,72 +7,31 @@ import Testing
 @testable import ServerSupport
 
 /// Upgrades from the PostgreSQL schemas of earlier releases. An upgrade must give the same schema as a new
-/// installation, keep locks, tokens and privileges, and change nothing if it fails. `scripts/versions` also tests the
-/// clients of those releases.
+/// installation, keep locks, tokens and privileges, and change nothing if it fails. ``ClientUpgradeTests`` has the
+/// upgrades that a client makes itself.
 ///
 /// Numbers such as `from` are schema versions. A guard is an open transaction that has called `dlock.guard`
 /// (`begin(under:)`), which keeps the lock from the next holder. The doctor is `dlock doctor`.
 @Suite struct UpgradeTests {
-    private func oldSchema(_ kind: PostgresKind = .system, version: Int = 1) async throws -> TestSchema {
-        let schema = try await TestSchema.new(kind)
-        try await schema.connect().run(TestSchema.releasedSQL(version: version))
-        return schema
-    }
-
-    private func version(of schema: TestSchema) async throws -> Int? {
-        try await schema.sql("SELECT version FROM dlock.meta").first.flatMap { Int($0) }
-    }
-
-    /// The definition, owner and grants of each routine and relation, and all columns.
-    private func catalog(of schema: TestSchema) async throws -> [String] {
-        let rows = try await schema.sql(
-            """
-            SELECT proname, pg_get_functiondef(oid), proowner, proacl FROM pg_proc
-             WHERE pronamespace = 'dlock'::regnamespace ORDER BY 1, 2;
-            SELECT relname, pg_get_viewdef(oid), pg_get_indexdef(oid), reloptions, relowner, relacl,
-                   ARRAY(SELECT (attname, atttypid::regtype, attnotnull) FROM pg_attribute WHERE attrelid = c.oid ORDER BY attnum)
-              FROM pg_class c WHERE relnamespace = 'dlock'::regnamespace ORDER BY 1
-            """
-        )
-        return rows.map { $0.replacingOccurrences(of: schema.name, with: "dlock") }
-    }
-
     @Test(arguments: PostgresKind.forSlowTests, [1, 3, 4, 5])
     func `Concurrent upgrades by an administrator give what the owner would install`(_ kind: PostgresKind, from: Int)
         async throws
     {
-        let (old, new) = (try await oldSchema(kind, version: from), try await TestSchema.new(kind))
+        let (old, new) = (try await TestSchema.old(kind, version: from), try await TestSchema.new(kind))
         try await new.install()
-        let expected = try await catalog(of: new)
-        #expect(try await catalog(of: old) != expected)
+        let expected = try await new.catalog()
+        #expect(try await old.catalog() != expected)
         try await withThrowingDiscardingTaskGroup { group in
             for _ in 0..<3 { group.addTask { try await old.upgrade(as: "admin") } }
         }
         // Older deployments may keep running their SQL.
         for version in [1, 3, 4, 5, 7] { try await old.connect().run(TestSchema.releasedSQL(version: version)) }
-        #expect(try await catalog(of: old) == expected)
-        #expect(try await version(of: old) == PostgresSchema.version)
-    }
-
-    @Test(arguments: [1, 3])
-    func `Clients use an old schema without changing it, and the doctor warns of it`(version: Int) async throws {
-        let schema = try await oldSchema(version: version)
-        let before = try await catalog(of: schema)
-        let findings = try await StoreKind.postgres.diagnose(schema.url())
-        findings.expect(
-            .warning,
-            "schema",
-            saying: "version \(version), owned by app; this version has a security hole"
-        )
-        #expect(findings.remedy("schema").contains("dlock schema --apply"))
-        findings.expect(.ok, "trial")
-        // A client that has lost the race to install runs the installation on an existing schema.
-        try await schema.install()
-        #expect(try await catalog(of: schema) == before)
+        #expect(try await old.catalog() == expected)
+        #expect(try await old.version == PostgresSchema.version)
     }
 
     @Test func `An upgrade keeps the privileges of a role, which do not allow an upgrade`() async throws {
-        let schema = try await oldSchema()
+        let schema = try await TestSchema.old()
         let role = schema.name
         try await schema.sql(
             """
@@ -82,17 +40,19 @@ import Testing
             GRANT EXECUTE ON FUNCTION dlock.guard(bytea, bigint) TO PUBLIC
             """
         )
+        let database = try await schema.connect(as: role)
+        let holder = SQLClaim("a", on: database)
+        try await holder.acquire()
+        await expectError("denied", saying: "owner of the routines") { try await schema.upgrade(as: role) }
+        try await database.run(PostgresSchema().sql)
+        #expect(try await schema.version == 1, "the printed SQL only warns")
+        try await schema.upgrade()
+        try await schema.upgrade(as: role)
+        #expect(try await database.run("SELECT name FROM dlock.locks") == ["a"])
+        #expect(try await holder.release())
         try await schema.withServices(at: schema.url(as: role)) { service, _ in
             let lease = try await service.lock("a").acquire()
-            await expectError("denied", saying: "owner of the routines") { try await schema.upgrade(as: role) }
-            try await schema.connect(as: role).run(PostgresSchema().sql)
-            #expect(try await version(of: schema) == 1, "the printed SQL only warns")
-            try await schema.upgrade()
-            try await schema.upgrade(as: role)
-            let mark = try await schema.sql("SELECT dlock.tables()")
-            #expect(try await schema.connect(as: role).run("SELECT dlock.tables()") == mark)
-            #expect(try await schema.connect(as: role).run("SELECT name FROM dlock.locks") == ["a"])
-            #expect(try await schema.connect(as: role).begin(under: lease))
+            #expect(try await database.begin(under: lease))
             #expect(await lease.release() == .released)
         }
     }
@@ -101,23 +61,32 @@ import Testing
     func `A holder, its open guard and its waiters last through an upgrade`(_ kind: PostgresKind, from: Int)
         async throws
     {
-        let schema = try await oldSchema(kind, version: from)
-        try await schema.withServices { first, second in
-            let lease = try await first.lock("a", options: LockOptions(ttl: .seconds(300))).acquire()
-            let database = try await schema.connect()
-            #expect(try await database.begin(under: lease))
-            let waiters = [try await second.lock("a").queue(), try await first.lock("a").queue()]
-            try await schema.upgrade()
-            #expect(await lease.release() == .released)
+        let schema = try await TestSchema.old(kind, version: from)
+        let (database, guarded) = (try await schema.connect(), try await schema.connect())
+        let (holder, waiter) = (SQLClaim("a", on: database), SQLClaim("a", on: database))
+        let token = try await holder.acquire()
+        #expect(try await guarded.begin(guarding: Array("a".utf8), token: token))
+        #expect(try await waiter.request() == nil)
+        // Stands for the heartbeats of that waiter.
+        try await database.run("UPDATE dlock.claims SET expires = expires + 600e6 WHERE NOT held")
+        try await schema.upgrade()
+        try await schema.withServices { service, _ in
+            let newcomer = try await service.lock("a").queue()
+            #expect(try await holder.release())
             #expect(try await schema.sql("SELECT state FROM dlock.locks") == ["guarded", "waits", "waits"])
-            try await database.run("COMMIT")
-            try await waiters[1].turn(after: waiters[0].turn(after: lease))
+            try await guarded.run("COMMIT")
+            let next = try await waiter.acquire()
+            #expect(next > token)
+            #expect(try await waiter.release())
+            let last = try await newcomer.value
+            #expect(last.fencingToken.rawValue > next)
+            await last.release()
         }
     }
 
     @Test(arguments: [1, 3, 4, 5])
     func `A guarded counter loses no update during an upgrade through a pooler`(from: Int) async throws {
-        let schema = try await oldSchema(version: from)
+        let schema = try await TestSchema.old(version: from)
         func waitForCommits() async throws {
             let goal = try await schema.sql("SELECT n + 3 FROM dlock.counter")[0]
             try await waitUntil("commits") {
@@ -125,13 +94,13 @@ import Testing
             }
         }
         try await TestPooler.with(schema.server, settings: TestPooler.rotation) { pooler in
-            try await GuardedCounter(schema).check {
+            try await GuardedCounter(schema, usesPlainSQL: true).check {
                 try await waitForCommits()
                 try await schema.upgrade(at: pooler.address)
                 try await waitForCommits()
             }
         }
-        #expect(try await version(of: schema) == PostgresSchema.version)
+        #expect(try await schema.version == PostgresSchema.version)
     }
 
     /// The blockers stand for a running lock request, a dump, and a monitoring query.
@@ -140,19 +109,19 @@ import Testing
         "TABLE dlock.locks",
     ])
     func `A blocked upgrade gives up, and changes nothing`(_ statement: String) async throws {
-        let schema = try await oldSchema()
-        let (before, blocker) = (try await catalog(of: schema), try await schema.connect())
+        let schema = try await TestSchema.old()
+        let (before, blocker) = (try await schema.catalog(), try await schema.connect())
         try await blocker.run("BEGIN; \(statement)")
         await expectError("storeFailed", saying: "nothing was changed", "retry") { try await schema.apply() }
-        try await schema.withServices { service, _ in try await service.lock("a").expectFree() }
-        #expect(try await catalog(of: schema) == before)
+        #expect(try await SQLClaim("a", on: schema.connect()).request() != nil)
+        #expect(try await schema.catalog() == before)
         try await blocker.run("COMMIT")
         try await schema.upgrade()
     }
 
     /// Invents a future schema version, whose migration step records the lock timeout under which it runs.
     @Test func `A later step runs once, as the owner and with a short lock timeout`() async throws {
-        let schema = try await oldSchema()
+        let schema = try await TestSchema.old()
         var later = SchemaScript()
         later.version += 1
         later.steps[later.version] = "CREATE TABLE dlock.extra AS SELECT current_setting('lock_timeout');"
@@ -172,11 +141,12 @@ import Testing
         try await schema.upgrade()
         let findings = try await StoreKind.postgres.diagnose(schema.url())
         findings.expect(.ok, "schema", saying: "version \(PostgresSchema.version + 2)")
+        findings.expect(.ok, "trial")
     }
 
     /// New tokens must exceed `swept_token`, which is set far ahead of the clock here.
     @Test func `An upgrade keeps the floor of the tokens`() async throws {
-        let schema = try await oldSchema()
+        let schema = try await TestSchema.old()
         try await schema.sql("UPDATE dlock.meta SET swept_token = 8e15")
         try await schema.upgrade()
         try await schema.withServices { (service, _) throws in
@@ -185,13 +155,11 @@ import Testing
     }
 
     @Test func `An upgrade repairs an old schema without its row`() async throws {
-        let schema = try await oldSchema()
+        let schema = try await TestSchema.old()
         try await schema.sql("TRUNCATE dlock.meta")
-        try await schema.withServices { first, second in
-            await expectError("storeFailed", saying: "dlock schema --apply") { try await first.list() }
-            try await schema.upgrade()
-            try await second.lock("a").expectFree()
-        }
+        try await schema.upgrade()
+        #expect(try await schema.version == PostgresSchema.version)
+        try await schema.lockOnce()
     }
 
     @Test func `An event trigger of the application keeps its search path`() async throws {

@@ -25,12 +25,6 @@ import Testing
         }
     }
 
-    @Test func `The doctor accepts an older schema that is safe, and names its upgrade`() throws {
-        let values = ["objects": SchemaRules.objects.joined(separator: " "), "version": "6"]
-        let rules = SchemaRules(schema: try PostgresSchema(), installation: .auto, values: values)
-        rules.findings.expect(.ok, "schema", saying: "dlock schema --apply")
-    }
-
     @Test(arguments: [
         ("statement_timeout", "50", "timeouts"), ("transaction_timeout", "50", "timeouts"),
         ("dead-rows", "3000000", "bloat"),

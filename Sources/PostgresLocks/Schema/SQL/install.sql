@@ -21,7 +21,7 @@ DO $install$
 DECLARE
     -- Logical replication stops at a table or column that a subscriber lacks. So subscribers get this version first.
     subscribers_are_ready constant boolean := @subscribers_are_ready;
-    -- A script only warns of an obstacle, so that it can run at each deployment. A client never upgrades.
+    -- A script only warns of an obstacle, so that it can run at each deployment. A client's first lock only installs.
     caller constant pg_catalog.text := '@caller';
     caller_role constant pg_catalog.text := pg_catalog.current_setting('role');
     caller_timeout constant pg_catalog.text := pg_catalog.current_setting('lock_timeout');

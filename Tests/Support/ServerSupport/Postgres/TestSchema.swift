@@ -21,6 +21,18 @@ struct TestSchema: Sendable {
         return "postgres://\(user):\(PostgresKind.password)@\(address ?? server.address)/shop?\(query)"
     }
 
+    /// For a client that installs or upgrades the schema, which takes long on a busy machine.
+    func patientURL(as user: String = "app", at address: String? = nil) -> String {
+        url(as: user, at: address, "connect-timeout=30s", "timeout=30s")
+    }
+
+    /// A new place with the schema of an earlier release.
+    static func old(_ kind: PostgresKind = .system, version: Int = 1) async throws -> TestSchema {
+        let schema = try await new(kind)
+        try await schema.connect().run(releasedSQL(version: version))
+        return schema
+    }
+
     /// Runs a body with two clients.
     func withServices(at url: String? = nil, _ body: (LockService, LockService) async throws -> Void) async throws {
         try await closing(all: (0..<2).map { _ in LockService(try PostgresStore(url ?? self.url())) }) {
@@ -37,6 +49,24 @@ struct TestSchema: Sendable {
 
     var exists: Bool {
         get async throws { try await !sql("SELECT FROM pg_namespace WHERE nspname = 'dlock'").isEmpty }
+    }
+
+    var version: Int? {
+        get async throws { try await sql("SELECT version FROM dlock.meta").first.flatMap { Int($0) } }
+    }
+
+    /// The definition, owner and grants of each routine and relation, and all columns.
+    func catalog() async throws -> [String] {
+        let rows = try await sql(
+            """
+            SELECT proname, pg_get_functiondef(oid), proowner, proacl FROM pg_proc
+             WHERE pronamespace = 'dlock'::regnamespace ORDER BY 1, 2;
+            SELECT relname, pg_get_viewdef(oid), pg_get_indexdef(oid), reloptions, relowner, relacl,
+                   ARRAY(SELECT (attname, atttypid::regtype, attnotnull) FROM pg_attribute WHERE attrelid = c.oid ORDER BY attnum)
+              FROM pg_class c WHERE relnamespace = 'dlock'::regnamespace ORDER BY 1
+            """
+        )
+        return rows.map { $0.replacing(name, with: "dlock") }
     }
 
     /// Waits until SQL returns these rows.
@@ -67,9 +97,7 @@ struct TestSchema: Sendable {
 
     /// What `dlock schema --apply` does.
     func apply(as user: String = "app", at address: String? = nil, subscribersAreReady: Bool = false) async throws {
-        let configuration = try PostgresConfiguration(
-            url: url(as: user, at: address, "connect-timeout=30s", "timeout=30s")
-        )
+        let configuration = try PostgresConfiguration(url: patientURL(as: user, at: address))
         _ = try await PostgresSchema.apply(
             configuration,
             subscribersAreReady: subscribersAreReady,
@@ -135,13 +163,13 @@ final class SQLConnection: Sendable {
     /// Begins a guarded transaction. Returns `false` if the guard refuses.
     func begin(under lease: Lease, isolation: String = "READ COMMITTED") async throws -> Bool {
         let arguments = lease.postgresGuard
+        return try await begin(guarding: arguments.name, token: arguments.token, isolation: isolation)
+    }
+
+    func begin(guarding name: [UInt8], token: Int64, isolation: String = "READ COMMITTED") async throws -> Bool {
         try await run("BEGIN ISOLATION LEVEL \(isolation)")
         do {
-            try await run(
-                "SELECT dlock.guard($1::bytea, $2)",
-                "\\x" + String(hex: arguments.name),
-                "\(arguments.token)"
-            )
+            try await run("SELECT dlock.guard($1::bytea, $2)", "\\x" + String(hex: name), "\(token)")
             return true
         } catch let error as PostgresError where error.code == "DL001" {
             try await run("ROLLBACK")
