@@ -80,9 +80,11 @@ import Testing
             try await subscribe(target, to: source)
             await expectError("storeFailed", saying: "--subscribers-ready") { try await source.upgrade() }
             await expectError("storeFailed", saying: "--subscribers-ready") { try await source.lockOnce() }
+            let before = try await target.catalog()
             await expectError("unreachable", saying: "lock on the publisher") {
                 try await PostgresStore(target.url()).list()
             }
+            #expect(try await target.catalog() == before, "a client upgrades no subscriber")
             try await StoreKind.postgres.diagnose(target.url()).expect(.unfit, "schema", saying: "the publisher")
             try await source.connect().run(PostgresSchema().sql)
             #expect(try await source.sql("SELECT version FROM dlock.meta") == ["1"])
