@@ -15,12 +15,6 @@ package struct ServerURL<Configuration: ServerConfiguration>: Sendable {
     package let path: Substring
     package private(set) var options: [String: String] = [:]
 
-    /// Whether `text` begins as a URL of this kind.
-    package static func isRecognized(_ text: String) -> Bool {
-        text.unicodeScalars.firstIndex(of: ":").map { Configuration.schemes.contains(text[..<$0].lowercased()) }
-            ?? false
-    }
-
     /// Takes a URL apart: sign by sign of Unicode, and not by characters, since a sign (such as U+0301) that joins a
     /// colon, a slash or an @ to one character must not hide it.
     ///

@@ -44,9 +44,6 @@ extension RedisConfiguration {
         try validate()
     }
 
-    /// The options in the query of a URL.
-    package static var urlOptions: [StoreOption] { options.map(\.option) }
-
     /// The location, for messages and metrics: `redis://db1:6379/2`, `rediss://db1:6379,db2:6379`,
     /// `redis+unix:///run/redis.sock`. No user, password or options.
     public var label: String { place(user: "") + (isSocket && database != 0 ? "?db=\(database)" : "") }

@@ -39,9 +39,6 @@ extension ZooKeeperConfiguration {
         try validate()
     }
 
-    /// The options in the query of a URL.
-    package static var urlOptions: [StoreOption] { options.map(\.option) }
-
     /// The location, for messages and metrics: `zookeeper://zk1:2181,zk2:2181/locks`. No user, password or options.
     public var label: String { place(user: "") }
 

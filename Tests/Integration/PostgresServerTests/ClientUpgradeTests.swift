@@ -72,6 +72,9 @@ import Testing
         await expectError("storeFailed", saying: "from version 5", cause, "dlock schema --apply") {
             try await schema.lockOnce(at: url)
         }
+        try await schema.withServices(at: url) { service, _ in
+            await expectError("storeFailed", saying: cause) { try await service.lock("a").once(in: "slot") { _ in } }
+        }
         let findings = try await StoreKind.postgres.diagnose(url)
         findings.expect(.unfit, "schema", saying: "version 5")
         #expect(findings.remedy("schema").contains("dlock schema --apply"))

@@ -39,6 +39,10 @@ import Testing
         """
     }
 
+    @Test func `A configuration in code names its namespace as a URL does`() {
+        #expect(KubernetesConfiguration(namespace: "jobs").label == "kubernetes://jobs")
+    }
+
     @Test func `A pod uses its service account, unless a kubeconfig is named`() throws {
         #expect(try cluster().configuration.label == "kubernetes://shop" && cluster().address.description == "[::1]:1")
         #expect(try cluster("kubernetes://other\r\n").configuration.label == "kubernetes://other")

@@ -128,8 +128,11 @@ private struct OptionCase: Sendable, CustomTestStringConvertible {
         guard !["password-file", "cert", "key"].contains(test.plainName) else { return }
         let pair = "\(option.name)=\(option.example)"
         let store = try StoreRegistry.standard.store(at: test.url(pair), environment: Self.environment)
+        // Once set, these also limit a slow DNS lookup, so even their usual values count.
+        let isAlwaysPassedOn = ["timeout", "connect-timeout"].contains(option.name)
         #expect(
-            store.url.replacing("%3D", with: "=").contains(pair) == (option.example != option.usual),
+            store.url.replacing("%3D", with: "=").contains(pair)
+                == (option.example != option.usual || isAlwaysPassedOn),
             "\(store.url)"
         )
         guard let usual = option.usual, option.takes.hasPrefix("a ") || option.usual == option.example else { return }
@@ -138,7 +141,7 @@ private struct OptionCase: Sendable, CustomTestStringConvertible {
             at: test.url("\(option.name)=\(usual)"),
             environment: Self.environment
         )
-        #expect(!same.url.contains("\(option.name)="))
+        #expect(same.url.contains("\(option.name)=") == isAlwaysPassedOn)
     }
 
     @Test func `Options for TLS are refused where there is none`() {

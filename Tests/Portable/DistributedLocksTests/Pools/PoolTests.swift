@@ -267,6 +267,17 @@ import Testing
         await end(waiter)
     }
 
+    @Test func `A body in the current task holds several resources until it returns`() async throws {
+        let pool = try locks.pool("gpu", of: 0..<3)
+        try await pool.withResourcesInCurrentTask(count: 2) { resources, held in
+            #expect(resources == [0, 1])
+            for lease in held.leases { #expect(lease.state.isValid) }
+            let spare = try await pool.withResourceIfAvailable { resource, _ in resource }
+            #expect(spare == 2)
+        }
+        #expect(try await store.list().isEmpty)
+    }
+
     @Test func `A body in the current task sees the loss of its entry, after which a drain can begin`() async throws {
         let pool = try locks.pool("gpu", of: [0])
         await #expect(throws: LockError.lost(pool.name, .revoked)) {
