@@ -39,8 +39,6 @@ package final class ClaimRecord: Sendable {
         var isUncontended = false
         /// Whether the holder knows that another claim waits.
         var isAwaited = false
-        /// Whether a message from the server has reported a forced release.
-        var isRevoked = false
         /// Whether this process only uses a detached claim, which then stays held when the store closes.
         var isBorrowed = false
         /// How many leases of this process have attached the claim.
@@ -71,6 +69,8 @@ package final class ClaimRecord: Sendable {
         var admission: Admission?
         var wasQueued = false
         var hasSeenOthers = false
+        /// Whether a message from the server has reported a forced release.
+        var isRevoked = false
         /// When a deferred release is to free the lock.
         var keptUntil: LeaseClock.Instant?
         /// Receives the result of a prompt release, which has no task that could await it.
@@ -163,11 +163,7 @@ extension ClaimRecord {
     package var isAwaited: Bool { state.withLock { $0.hold.isAwaited } }
 
     /// The reason to report if the claim turns out to be lost.
-    package var lossReason: LossReason { state.withLock { $0.hold.isRevoked } ? .revoked : .removed }
-
-    /// Records a message about a forced release. Messages can be forged, so the hold lasts until a check confirms the
-    /// loss.
-    package func markRevoked() { state.withLock { $0.hold.isRevoked = true } }
+    package var lossReason: LossReason { state.withLock { $0.isRevoked } ? .revoked : .removed }
 
     /// Rules out the fast release before an upgrade or downgrade, since a release must then check how the lock is held.
     package func beginModeChange() { state.withLock { $0.hold.isUncontended = false } }

@@ -33,6 +33,13 @@ extension QueueClient {
         return Grant(claim: record.claim, token: grant.token, validity: .until(deadline), signals: record)
     }
 
+    /// Records a message about a forced release. Messages can be forged, so the hold lasts until a check confirms the
+    /// loss. The message can come right behind the grant, before the task that acquires has begun the hold.
+    package func markRevoked(_ owner: OwnerID) {
+        let record = state.withLock { $0.records[owner] }
+        record?.state.withLock { $0.isRevoked = true }
+    }
+
     /// Ends a hold that the server does not have any more, and signals the loss to its leases.
     ///
     /// - Parameters:

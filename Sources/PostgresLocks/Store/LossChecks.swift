@@ -50,9 +50,9 @@ final class LossChecks: Sendable {
 
     /// Handles a message that a claim was released by force. If the check fails, the next renewal finds the loss.
     func wasRevoked(_ owner: OwnerID) {
-        guard let record = queue.holder(owner), record.lossReason != .revoked else { return }
-        record.markRevoked()
-        check(record.claim)
+        guard queue.holder(owner)?.lossReason != .revoked else { return }
+        queue.markRevoked(owner)
+        if let record = queue.holder(owner) { check(record.claim) }
     }
 
     /// Handles a message that another client has released a claim.

@@ -127,9 +127,8 @@ final class HolderWatch: Sendable {
 
     /// The server says that a claim has been released by force.
     func wasRevoked(_ owner: OwnerID) {
-        guard let holder = queue.holder(owner) else { return }
-        holder.markRevoked()
-        scheduleCheck(of: [owner])
+        queue.markRevoked(owner)
+        if queue.holder(owner) != nil { scheduleCheck(of: [owner]) }
     }
 
     /// A renewal has found a queue. Unless the holder knows that already, a check shows whether a waiter in it is

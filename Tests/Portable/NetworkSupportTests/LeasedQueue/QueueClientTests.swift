@@ -36,6 +36,15 @@ import Testing
         return loss.current
     }
 
+    @Test func `A forced release right behind the grant is the reason of the loss`() async throws {
+        let grant = try await store.acquire(claim) { record in
+            queue.markRevoked(claim.owner)
+            return store.grant(record)
+        }
+        _ = queue.lose(claim.owner)
+        #expect(loss(of: grant) == .revoked)
+    }
+
     @Test func `A claim keeps its one record from the request to the release`() async throws {
         let asked = Latch<ClaimRecord>()
         let grant = try await store.acquire(claim) { record in
