@@ -8,11 +8,12 @@ from concurrent.futures import ThreadPoolExecutor
 
 from Benchmarks.servers.processes import exit_on_signals
 
-from .bounds import Bounds, bounds
+from . import flaws
+from .bounds import Bounds, bounds, loss_bounds
 from .flaws import FLAWS, Flaw
 from .search import UnfinishedSearchError, search
 
-SEARCHES = [
+SEARCHES: list[Bounds] = [
     bounds("x x", slow=1, breaks=1, grants=3),
     bounds("x x", slow=2, breaks=0, grants=3),
     bounds("x x", "BATCHED", slow=2, breaks=0, grants=3),
@@ -29,14 +30,26 @@ SEARCHES = [
     bounds("x s p2", "BATCHED", slow=0, breaks=0, grants=3),
     bounds("p2 p2 p2", slow=0, breaks=0, grants=3),
     bounds("p2 p2 p2", "BATCHED", slow=0, breaks=0, grants=3),
+    flaws.RESTARTS,
+    flaws.LONG_LEASE,
+    flaws.SNAPSHOTS,
+    flaws.EVICTIONS,
+    flaws.REPLACEMENT,
+    flaws.FAILOVER,
+    flaws.SENTINEL,
+    flaws.SENTINEL_RESTART,
 ]
 
-SOAK_SEARCHES = [
+SOAK_SEARCHES: list[Bounds] = [
     bounds("x x", "BATCHED", slow=2, breaks=1, grants=3),
     # The example client, docs/redis_client.py.
     bounds("x x", "TWO_CONNECTIONS", "MESSAGE_IS_HINT", slow=2, breaks=0, grants=3),
     bounds("x x x", slow=1, breaks=0, grants=3),
     bounds("p2 p2 p2", "BATCHED", slow=1, breaks=1, grants=3),
+    loss_bounds("x x", "EVICTIONS", "RESTARTS", losses=2),
+    loss_bounds("x x", "REPLACEMENT", "RESTARTS", losses=1),
+    loss_bounds("x s", "FAILOVER", "RESTARTS", losses=1),
+    loss_bounds("x s", "SENTINEL", "STRANGER", losses=0),
 ]
 
 
@@ -65,13 +78,13 @@ def is_caught(flaw: Flaw, shows_run: bool = False) -> bool:
 
 
 def main() -> bool:
-    flaws = {flaw.name: flaw for flaw in FLAWS}
+    by_name = {flaw.name: flaw for flaw in FLAWS}
     parser = argparse.ArgumentParser(prog="scripts/model", description="Checks the Redis scripts with Spin.")
     parser.add_argument("--soak", action="store_true", default="DLOCK_SOAK" in os.environ, help="add larger bounds")
-    parser.add_argument("--flaw", choices=flaws, metavar="NAME", help="remove this safeguard, and print the shortest bad run")
+    parser.add_argument("--flaw", choices=by_name, metavar="NAME", help="remove this safeguard, and print the shortest bad run")
     options = parser.parse_args()
     if options.flaw:
-        return is_caught(flaws[options.flaw], shows_run=True)
+        return is_caught(by_name[options.flaw], shows_run=True)
 
     exit_on_signals()
     pool = ThreadPoolExecutor(max_workers=2)

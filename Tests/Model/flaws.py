@@ -3,7 +3,7 @@
 
 from dataclasses import dataclass, field, replace
 
-from .bounds import Bounds, bounds
+from .bounds import Bounds, bounds, loss_bounds
 
 
 @dataclass(frozen=True)
@@ -16,7 +16,7 @@ class Flaw:
     replacements: dict[str, str] = field(default_factory=dict)
     """Texts of that Lua file, and what replaces them."""
     switch: str = ""
-    """The switch of promela/client.pml that removes a duty of the client."""
+    """The switch of its model's client.pml that removes a duty of the client."""
 
     def flawed_bounds(self) -> Bounds:
         if not self.switch:
@@ -166,4 +166,49 @@ HAND_OVER_FLAWS = [
     Flaw("withdrawal-hands-nothing-over", "hand_over", three("x s s"), "release", {"    hand_over(was_first)\n": ""}),
 ]
 
-FLAWS = CLIENT_FLAWS + EXCLUSION_FLAWS + TOKEN_FLAWS + LEAK_FLAWS + ORDER_FLAWS + HAND_OVER_FLAWS
+RESTARTS = loss_bounds("x x", "RESTARTS", "FLUSHES", losses=2)
+LONG_LEASE = loss_bounds("x x", "RESTARTS", losses=1, lease=3, graces=(2, 1))
+SNAPSHOTS = loss_bounds("x s", "SNAPSHOTS", "STRANGER", losses=1)
+EVICTIONS = loss_bounds("x s", "EVICTIONS", "STRANGER", losses=1)
+REPLACEMENT = loss_bounds("x x", "REPLACEMENT", losses=0)
+FAILOVER = loss_bounds("x s", "FAILOVER", losses=0)
+SENTINEL = loss_bounds("x x", "SENTINEL", "POLL_AGE=1", losses=0, graces=(3, 3))
+SENTINEL_RESTART = loss_bounds("x x", "SENTINEL", "RESTARTS", losses=1)
+
+MARK_FLAWS = [
+    Flaw("restart-is-ignored", "exclusion", SNAPSHOTS, "mark", {"    note_loss(start, 'restart')\n": ""}),
+    Flaw("empty-server-grants-at-once", "exclusion", RESTARTS, "mark", {"note_loss(start, 'new')": "note_loss(0, 'new')"}),
+    Flaw("uptime-is-taken-as-exact", "exclusion", RESTARTS, "mark", {"uptime + 1": "uptime"}),
+    Flaw("flush-is-ignored", "exclusion", RESTARTS, "mark", {"note_loss(now, 'flush')": ""}),
+    Flaw("eviction-is-ignored", "exclusion", EVICTIONS, "mark", {"note_loss(now, 'eviction')": ""}),
+    Flaw("promotion-is-ignored", "exclusion", FAILOVER, "mark", {"if promotion ~= was_promotion and": "if false and"}),
+    Flaw("epoch-is-ignored", "exclusion", SENTINEL_RESTART, "mark", {"if epoch ~= (was_epoch or '0') then": "if false then"}),
+    Flaw("former-server-is-ignored", "exclusion", REPLACEMENT, "mark", {"if lost < now - tonumber(ARGV[4]) then": "if false then"}),
+    Flaw("grant-ignores-evictions", "exclusion", EVICTIONS, "grace", {"~= checked then": "== nil then"}),
+]
+
+PAUSE_FLAWS = [
+    Flaw("release-without-pause", "no_grant_in_pause", RESTARTS, switch="RELEASE_WITHOUT_PAUSE"),
+    Flaw("release-hands-over-in-pause", "no_grant_in_pause", RESTARTS, "release", {" and not grace_left then": " then"}),
+    Flaw("queue-grants-in-pause", "no_grant_in_pause", RESTARTS, "queue", {"(mode)\n    if grace_left": "(mode)\n    if false"}),
+    Flaw("acquire-grants-in-pause", "no_grant_in_pause", RESTARTS, "acquire", {"not grace_left and take()": "take()"}),
+    Flaw("free-grants-in-pause", "no_grant_in_pause", RESTARTS, "free", {" and not grace_left": ""}),
+    Flaw("share-grants-in-pause", "no_grant_in_pause", SNAPSHOTS, "share", {"grace_left and 0 or ": ""}),
+]
+
+GRACE_FLAWS = [
+    Flaw("long-lease-is-trusted", "exclusion", LONG_LEASE, switch="LEASE_IN_FULL"),
+    Flaw("work-in-pause", "exclusion", SNAPSHOTS, switch="WORK_IN_PAUSE"),
+    Flaw("flush-message-is-ignored", "exclusion", RESTARTS, switch="FLUSH_MESSAGE_IGNORED"),
+    Flaw("refusal-is-ignored", "exclusion", EVICTIONS, switch="REFUSAL_IGNORED"),
+    Flaw("message-hides-eviction", "exclusion", EVICTIONS, switch="MESSAGE_NEEDS_NO_CHECK"),
+    Flaw("repeated-claim-hides-eviction", "exclusion", EVICTIONS, switch="REPEATED_CLAIM_NEEDS_NO_CHECK"),
+    Flaw("no-majority-poll", "exclusion", SENTINEL, switch="NO_POLL_DEADLINE"),
+    Flaw("poll-extends-lease", "exclusion", SENTINEL, switch="POLL_EXTENDS_LEASE"),
+    Flaw("start-with-old-poll", "exclusion", SENTINEL, switch="START_WITH_OLD_POLL"),
+    Flaw("move-with-short-lease", "exclusion", SENTINEL, switch="MOVE_WITH_SHORT_LEASE"),
+]
+
+QUEUE_FLAWS = CLIENT_FLAWS + EXCLUSION_FLAWS + TOKEN_FLAWS + LEAK_FLAWS + ORDER_FLAWS + HAND_OVER_FLAWS
+LOSS_FLAWS = MARK_FLAWS + PAUSE_FLAWS + GRACE_FLAWS
+FLAWS = QUEUE_FLAWS + LOSS_FLAWS

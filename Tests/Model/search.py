@@ -8,6 +8,7 @@ import subprocess
 from collections.abc import Callable
 from contextlib import ExitStack
 from dataclasses import dataclass
+from functools import cache
 from pathlib import Path
 
 from Benchmarks.servers.processes import Process, temporary_folder
@@ -16,7 +17,7 @@ from .bounds import Bounds
 
 MODEL = Path(__file__).resolve().parent
 LUA = MODEL.parents[1] / "Sources/RedisLocks/Scripts/Lua"
-SCRIPTS = ("acquire", "heartbeat", "renew", "release", "free", "share")
+SCRIPTS = ("acquire", "heartbeat", "renew", "release", "free", "share", "mark")
 MEMORY_LIMIT_MB = 8000
 
 Edit = Callable[[str, str], str]
@@ -52,8 +53,8 @@ def script_source(name: str, edit: Edit) -> str:
 
 def step_source(bounds: Bounds, edit: Edit) -> str:
     modes = ", ".join(f"'{mode}'" for mode in bounds.modes)
-    is_one_microsecond = "true" if "ONE_MICROSECOND" in bounds.switches else "false"
-    parts = [f"local MODES = {{ {modes} }}", f"local IS_ONE_MICROSECOND = {is_one_microsecond}", "local SCRIPTS = {}"]
+    parts = [f"local MODES = {{ {modes} }}", "local SCRIPTS = {}"]
+    parts += [f"local {name} = {str(value).lower()}" for name, value in bounds.constants().items()]
     parts += [f"function SCRIPTS.{name}(redis, KEYS, ARGV)\n{script_source(name, edit)}end" for name in SCRIPTS]
     parts += [(MODEL / f"server/{name}.lua").read_text() for name in ("snapshots", "time", "requests", "step")]
     return "\n".join(parts)
@@ -78,7 +79,8 @@ def start_server(stack: ExitStack, folder: Path, source: str) -> dict[str, str]:
 
 def build_verifier(folder: Path, bounds: Bounds, breadth_first: bool) -> None:
     """Writes the program `pan`."""
-    shutil.copytree(MODEL / "promela", folder, dirs_exist_ok=True)
+    shutil.copytree(MODEL / "promela" / bounds.model, folder, dirs_exist_ok=True)
+    shutil.copy(MODEL / "promela/protocol.pml", folder)
     # -o2 keeps the variables that only the C code reads.
     run(["spin", *(f"-D{definition}" for definition in bounds.definitions()), "-o2", "-a", "main.pml"], folder)
     # Partial order reduction cannot see what the C code reads and writes.
@@ -88,11 +90,21 @@ def build_verifier(folder: Path, bounds: Bounds, breadth_first: bool) -> None:
     run(["cc", "-w", *options, "-o", "pan", "pan.c", *bridge], folder)
 
 
+@cache
+def verifier(bounds: Bounds, breadth_first: bool) -> bytes:
+    """Flaws of the scripts share their programs, since building one takes longer than most of their searches."""
+    with ExitStack() as stack:
+        folder = temporary_folder(stack)
+        build_verifier(folder, bounds, breadth_first)
+        return (folder / "pan").read_bytes()
+
+
 def search(bounds: Bounds, edit: Edit = lambda _, text: text, breadth_first: bool = False) -> Result:
     """Breadth first finds the shortest run with a violation, but needs more memory."""
     with ExitStack() as stack:
         folder = temporary_folder(stack)
-        build_verifier(folder, bounds, breadth_first)
+        (folder / "pan").write_bytes(verifier(bounds, breadth_first))
+        (folder / "pan").chmod(0o700)
         environment = os.environ | start_server(stack, folder, step_source(bounds, edit))
         # A run ends after its last grant, so a state without a successor is no error (-E).
         report = run(["./pan", "-E", "-n", "-m100000", "-w22"], folder, environment)
@@ -103,7 +115,7 @@ def search(bounds: Bounds, edit: Edit = lambda _, text: text, breadth_first: boo
         states = round(float(stored[1]))
         if violation := re.search(r"assertion violated +(\w+) \(at depth", report):
             trail = run(["./pan", "-S"], folder, environment).splitlines()
-            steps = [line for line in trail if line.startswith(("client ", "server: ", "time "))]
+            steps = [line for line in trail if line.startswith(("client ", "server", "sentinels", "time "))]
             return Result(states, violation[1], "\n".join(steps))
         if "errors: 0" not in report or re.search(r"not completed|too small|out of memory|MEMLIM", report):
             raise UnfinishedSearchError(report)

@@ -4,34 +4,60 @@
 #include "bridge.h"
 
 #include <hiredis/hiredis.h>
+#include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
-enum { slot_bits = 24, slot_count = 1 << slot_bits, answer_length = 11 };
+// After its snapshot, a question or an answer has only bytes.
+enum {
+    question_bytes = offsetof(struct question, evicted) + 1 - offsetof(struct question, request),
+    answer_bytes = offsetof(struct answer, evicted) + 1 - offsetof(struct answer, reply),
+};
 
-// A hash table with linear probing. No question has the key 0, since requests are counted from 1.
+// A hash table with linear probing. A free slot has the request 0.
 static struct slot {
-    uint64_t key;
+    struct question question;
     struct answer answer;
-} slots[slot_count];
-static long used_slots;
+} *slots;
+static size_t slot_count, used_slots;
 
 static void fail(const char *reason) {
     fprintf(stderr, "the model's server has failed: %s\n", reason);
     exit(2);
 }
 
-static uint64_t key_of(struct question question) {
-    uint64_t flags = question.sends_place | question.sends_back << 1 | question.is_in_batch << 2;
-    return (uint64_t)question.snapshot << 32 | question.request << 24 | question.client << 16 | question.subscribers << 8 | flags;
+static const unsigned char *bytes_of(const struct question *question) {
+    return (const unsigned char *)question + offsetof(struct question, request);
 }
 
-static struct slot *slot_of(uint64_t key) {
-    // Fibonacci hashing.
-    uint64_t index = key * 0x9e3779b97f4a7c15u >> (64 - slot_bits);
-    while (slots[index].key != 0 && slots[index].key != key) index = (index + 1) % slot_count;
+static int is_same(const struct question *one, const struct question *other) {
+    return one->snapshot == other->snapshot && memcmp(bytes_of(one), bytes_of(other), question_bytes) == 0;
+}
+
+static struct slot *slot_of(const struct question *question) {
+    uint64_t hash = question->snapshot;
+    for (int index = 0; index < question_bytes; index++) {
+        hash = (hash + bytes_of(question)[index]) * 0x9e3779b97f4a7c15u;
+    }
+    size_t index = (hash >> 32) % slot_count;
+    while (slots[index].question.request != 0 && !is_same(&slots[index].question, question)) {
+        index = (index + 1) % slot_count;
+    }
     return &slots[index];
+}
+
+static void grow_table(void) {
+    struct slot *former = slots;
+    size_t former_count = slot_count;
+    slot_count = former ? 2 * former_count : 4096;
+    slots = calloc(slot_count, sizeof(struct slot));
+    if (!slots) fail("out of memory");
+    for (size_t index = 0; index < former_count; index++) {
+        if (former[index].question.request != 0) *slot_of(&former[index].question) = former[index];
+    }
+    free(former);
 }
 
 static struct answer run_step(struct question question) {
@@ -39,34 +65,26 @@ static struct answer run_step(struct question question) {
     if (!server) server = redisConnectUnix(getenv("MODEL_SOCKET"));
     if (!server) fail("out of memory");
     redisReply *reply = redisCommand(
-        server, "EVALSHA %s 0 %d %d %d %d %d %d %d", getenv("MODEL_STEP"), question.snapshot, question.request, question.client,
-        question.sends_place, question.sends_back, question.is_in_batch, question.subscribers);
+        server, "EVALSHA %s 0 %d %b", getenv("MODEL_STEP"), question.snapshot, bytes_of(&question), (size_t)question_bytes);
     if (!reply) fail(server->errstr);
     if (reply->type == REDIS_REPLY_ERROR) fail(reply->str);
-    if (reply->type != REDIS_REPLY_ARRAY || reply->elements != answer_length) fail("the answer is malformed");
+    if (reply->type != REDIS_REPLY_ARRAY || reply->elements != 1 + answer_bytes) fail("the answer is malformed");
 
-    struct answer answer = {
-        .snapshot = reply->element[0]->integer,
-        .reply = reply->element[1]->integer,
-        .token = reply->element[2]->integer,
-        .known = reply->element[3]->integer,
-        .is_paused = reply->element[4]->integer,
-    };
-    for (int client = 0; client < 3; client++) {
-        answer.token_of[client] = reply->element[5 + client]->integer;
-        answer.published[client] = reply->element[8 + client]->integer;
+    struct answer answer = {.snapshot = reply->element[0]->integer};
+    unsigned char *bytes = (unsigned char *)&answer + offsetof(struct answer, reply);
+    for (int index = 0; index < answer_bytes; index++) {
+        bytes[index] = reply->element[1 + index]->integer;
     }
     freeReplyObject(reply);
     return answer;
 }
 
 const struct answer *ask_server(struct question question) {
-    uint64_t key = key_of(question);
-    struct slot *slot = slot_of(key);
-    if (slot->key == 0) {
+    if (2 * used_slots >= slot_count) grow_table();
+    struct slot *slot = slot_of(&question);
+    if (slot->question.request == 0) {
         used_slots++;
-        if (used_slots > slot_count / 2) fail("too many distinct steps");
-        slot->key = key;
+        slot->question = question;
         slot->answer = run_step(question);
     }
     return &slot->answer;

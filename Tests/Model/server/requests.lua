@@ -1,7 +1,10 @@
--- Calls the product's scripts as a client does, and reduces their replies to the numbers of promela/state.pml.
+-- Calls the product's scripts as a client does, and reduces their replies to the numbers of promela/protocol.pml.
 -- search.py defines SCRIPTS, each as a function of `redis`, KEYS and ARGV.
 
 local GRANTED, QUEUED, YES, NO, PLACED = 1, 2, 3, 4, 5
+
+-- The HANDS of a reply from a server that may grant nothing.
+local GRANTS_NOTHING = 2
 
 -- The OWNER of client 1 is 111…1, and so is its CLIENT.
 local function owner_of(client)
@@ -12,11 +15,47 @@ local function client_of(owner)
     return tonumber(string.sub(owner, 1, 1))
 end
 
--- The `redis` that the scripts see. Subscriptions and messages belong to the model's network; all else is the server's.
+local function run_id(number)
+    return string.rep(number, 40)
+end
+
+-- What a server with the model's history shows. Its uptime is rounded up, as that of Redis can be.
+local function info(step, section)
+    if section == 'commandstats' then
+        return '# Commandstats\r\n' .. (step.was_flushed == 1 and 'cmdstat_flushall:calls=1,usec=1\r\n' or '')
+    end
+    local stats = '# Stats\r\nevicted_keys:' .. step.evicted .. '\r\n'
+    if section == 'stats' then
+        return stats
+    end
+    assert(not section, 'the model lacks this section of INFO')
+    local lines = {
+        '# Server',
+        'run_id:' .. run_id(step.run),
+        'uptime_in_seconds:' .. step.age + 1,
+        '# Memory',
+        'maxmemory:' .. (CAN_EVICT and 1000000 or 0),
+        'maxmemory_policy:allkeys-lru',
+        '# Replication',
+        'master_replid2:' .. run_id(step.was_promoted),
+        stats,
+    }
+    return table.concat(lines, '\r\n')
+end
+
+-- The `redis` that the scripts see. Subscriptions, messages and INFO belong to the model; all else is the server's.
 local function interface(step)
+    local function call(command, ...)
+        if command == 'INFO' then
+            return info(step, ...)
+        end
+        return redis.call(command, ...)
+    end
     local function pcall(command, ...)
         local first, second = ...
-        if command == 'PUBSUB' then
+        if command == 'INFO' then
+            return info(step, ...)
+        elseif command == 'PUBSUB' then
             local client = client_of(string.match(second, '^dlock:(%x+)$'))
             return { second, bit.band(bit.rshift(step.subscribers, client), 1) }
         elseif command == 'PUBLISH' then
@@ -30,7 +69,7 @@ local function interface(step)
         end
         return redis.pcall(command, ...)
     end
-    return { call = redis.call, pcall = pcall }
+    return { call = call, pcall = pcall }
 end
 
 local function run(step, name, keys, arguments)
@@ -38,8 +77,13 @@ local function run(step, name, keys, arguments)
 end
 
 -- For the calls that can grant a lock.
-local function with_back(step, arguments)
-    if step.sends_back then
+local function with_conditions(step, arguments)
+    if step.sends_pause == 1 then
+        arguments[#arguments + 1] = 'pause 1000'
+    elseif step.sends_evict == 1 then
+        arguments[#arguments + 1] = 'evict ' .. step.checked_evicted
+    end
+    if step.sends_back == 1 then
         arguments[#arguments + 1] = 'back'
     end
     return arguments
@@ -50,7 +94,11 @@ local function claimant(step)
 end
 
 local function claim(step)
-    local place = step.sends_place and step.snapshot.places[step.owner] or '0'
+    local place = '0'
+    if step.sends_place == 1 then
+        -- Without TRACKS_ORDER, snapshots keep no places.
+        place = step.snapshot.places[step.owner] or digits(LONG_AGO)
+    end
     return { step.owner, step.mode, digits(LEASE), place, 'abc', claimant(step) }
 end
 
@@ -59,18 +107,20 @@ end
 local function acquire(step)
     local arguments = claim(step)
     arguments[#arguments + 1] = '1'
-    local reply = run(step, 'acquire', LOCK_KEYS, with_back(step, arguments))
+    local reply = run(step, 'acquire', LOCK_KEYS, with_conditions(step, arguments))
     if type(reply) ~= 'table' then
         return GRANTED, reply
     end
     assert(reply[1] == 'queued', 'acquire has replied ' .. reply[1])
     step.snapshot.places[step.owner] = reply[3]
+    step.is_refused = reply[4] == GRANTS_NOTHING
     return QUEUED
 end
 
 local function heartbeat(step)
-    local reply = run(step, 'heartbeat', LOCK_KEYS, with_back(step, claim(step)))
+    local reply = run(step, 'heartbeat', LOCK_KEYS, with_conditions(step, claim(step)))
     assert(type(reply[1]) == 'number', 'heartbeat has replied ' .. reply[1])
+    step.is_refused = reply[1] == GRANTS_NOTHING
     if type(reply[3]) == 'string' then
         return GRANTED, reply[3]
     end
@@ -83,7 +133,7 @@ local function renew(step)
 end
 
 local function release(step)
-    run(step, 'release', LOCK_KEYS, with_back(step, { step.owner }))
+    run(step, 'release', LOCK_KEYS, with_conditions(step, { step.owner }))
     step.snapshot.places[step.owner] = nil
     return YES
 end
@@ -92,9 +142,9 @@ local function batched_acquire(step)
     local reply
     if step.mode == 'x' then
         local arguments = { digits(LEASE), step.owner, claimant(step) }
-        reply = run(step, 'free', { 'lock', 'fence', 'queue' }, with_back(step, arguments))
+        reply = run(step, 'free', { 'lock', 'fence', 'queue' }, with_conditions(step, arguments))
     else
-        reply = run(step, 'share', LOCK_KEYS, with_back(step, { step.mode, digits(LEASE), step.owner, claimant(step) }))
+        reply = run(step, 'share', LOCK_KEYS, with_conditions(step, { step.mode, digits(LEASE), step.owner, claimant(step) }))
     end
     local number = type(reply) == 'table' and reply[1] or reply
     if number > 0 then
@@ -111,8 +161,8 @@ local function batched_release(step)
     local stranger = string.rep('e', 32)
     local reply
     if step.mode ~= 'x' then
-        reply = run(step, 'share', LOCK_KEYS, { step.owner, step.is_in_batch and stranger or nil })
-    elseif step.is_in_batch then
+        reply = run(step, 'share', LOCK_KEYS, { step.owner, step.is_in_batch == 1 and stranger or nil })
+    elseif step.is_in_batch == 1 then
         reply = run(step, 'free', { 'lock', 'another lock' }, { step.owner .. ' dlock', stranger .. ' dlock' })
     else
         reply = run(step, 'free', { 'lock' }, { step.owner .. ' dlock' })
@@ -125,4 +175,21 @@ local function batched_release(step)
     return YES
 end
 
-local REQUESTS = { acquire, heartbeat, renew, release, batched_acquire, batched_release }
+local function check(step)
+    redis.call('DEL', 'mark')
+    if step.snapshot.mark then
+        redis.call('SET', 'mark', step.snapshot.mark)
+    end
+    local epoch = step.sends_epoch == 1 and digits(step.epoch) or ''
+    local former_run = step.checked_run > 0 and run_id(step.checked_run) or ''
+    local reply = run(step, 'mark', { 'mark' }, { '1', epoch, former_run, digits(step.silence * MARK_TICK) })
+    assert(redis.call('PTTL', 'mark') == -1, 'the mark is missing, or expires')
+    assert(reply[5] == (CAN_EVICT and 1 or 0), 'mark is wrong about whether the server can evict')
+    step.snapshot.mark = redis.call('GET', 'mark')
+    step.loss_age = math.min(math.floor(reply[1] / MARK_TICK), LONGEST_GRACE)
+    step.reported_run = tonumber(string.sub(reply[3], 1, 1))
+    step.reported_evicted = tonumber(reply[4])
+    return YES
+end
+
+local REQUESTS = { acquire, heartbeat, renew, release, batched_acquire, batched_release, check }

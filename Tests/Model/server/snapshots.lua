@@ -1,5 +1,6 @@
 -- Saves and restores the keys of the lock, since the search goes back to earlier states. A snapshot is a table:
 --   keys     by name: its `kind`, its `ttl` in ms, and its `content`: a text, or a table of fields or of members
+--   mark     the text of the server's mark. It has a snapshot of its own, since no script reads both it and the lock
 --   places   by OWNER: the QUEUED that the claim was last given
 --   issued   how many tokens were issued before the present microsecond
 -- Equal snapshots get the same number. That is how the search recognizes a state that it has seen.

@@ -1,12 +1,18 @@
--- One step of the model's server: restores a snapshot, runs a request or a tick, and saves the result.
--- search.py puts snapshots.lua, time.lua and requests.lua before it, and defines MODES and IS_ONE_MICROSECOND.
+-- One step of the model's server: restores a snapshot, runs a request, a tick or an eviction, and saves the result.
+-- search.py puts the constants of bounds.py, snapshots.lua, time.lua and requests.lua before it.
 --
--- ARGV  the snapshot, the request, the client, three flags (it sends its QUEUED, it sends `back`, it is in a batch), and a bit
---       for each subscribed client
--- Returns the new snapshot, the reply, its token, a bit for each claim that the server knows, 1 if the queue has a pause,
--- the token with which each of three clients holds the lock, and the token that was published to each. 0 stands for none.
+-- ARGV  the number of the snapshot, and the other fields of a question of bridge.h, one byte each
+-- Returns the fields of an answer of bridge.h
 
-local TICK_REQUEST = 7
+local QUESTION = {
+    'request', 'client', 'subscribers',
+    'sends_place', 'sends_back', 'is_in_batch', 'sends_pause', 'sends_evict', 'checked_evicted',
+    'sends_epoch', 'epoch', 'checked_run', 'silence',
+    'run', 'age', 'was_promoted', 'was_flushed', 'evicted',
+}
+
+local TICK_REQUEST = 8
+local EVICTED_KEYS = { [9] = 'lock', [10] = 'queue', [11] = 'clients' }
 local PAUSE_OWNER = string.rep('f', 32)
 
 -- "OWNER STATE TOKEN …" if the claim holds the lock, and its lease has not ended.
@@ -18,7 +24,12 @@ local function holder_text(snapshot, owner)
         return string.sub(lock.content, 1, 32) == owner and lock.content or nil
     end
     local ending = tonumber(lock.content[owner] or 0)
-    return ending >= NOW / 1000 and assert(content(snapshot, 'clients')['held:' .. owner], 'a holder has no text') or nil
+    if ending < NOW / 1000 then
+        return nil
+    end
+    local text = content(snapshot, 'clients')['held:' .. owner]
+    assert(text or CAN_EVICT, 'a holder has no text')
+    return text or ''
 end
 
 local function token_of(snapshot, owner)
@@ -34,27 +45,53 @@ local function is_known(snapshot, owner)
     return holder_text(snapshot, owner) or is_member or is_waiter
 end
 
-local request, client = tonumber(ARGV[2]), tonumber(ARGV[3])
-local snapshot = load_snapshot(tonumber(ARGV[1]))
-local step = {
-    snapshot = snapshot,
-    owner = owner_of(client),
-    mode = MODES[client + 1],
-    sends_place = ARGV[4] == '1',
-    sends_back = ARGV[5] == '1',
-    is_in_batch = ARGV[6] == '1',
-    subscribers = tonumber(ARGV[7]),
-    published = {},
-}
+-- Drops what only orders and delays grants, and expiries that the model never reaches. It would multiply the snapshots.
+local function forget_order(snapshot)
+    snapshot.places = {}
+    content(snapshot, 'queue')[PAUSE_OWNER] = nil
+    content(snapshot, 'clients')['beat:' .. PAUSE_OWNER] = nil
+    content(snapshot, 'clients').passed = nil
+    for _, name in ipairs({ 'queue', 'clients' }) do
+        if next(content(snapshot, name)) then
+            snapshot.keys[name].ttl = 60000
+        else
+            snapshot.keys[name] = nil
+        end
+    end
+end
 
-local reply, token = 0, nil
+local snapshot = load_snapshot(tonumber(ARGV[1]))
+local step = { snapshot = snapshot, published = {} }
+for index, field in ipairs(QUESTION) do
+    step[field] = string.byte(ARGV[2], index)
+end
+step.owner = owner_of(step.client)
+step.mode = MODES[step.client + 1]
+
+local function holders()
+    local set = 0
+    for client = 0, 2 do
+        if holder_text(snapshot, owner_of(client)) then
+            set = set + bit.lshift(1, client)
+        end
+    end
+    return set
+end
+
+local former_holders = holders()
+local request, reply, token = step.request, 0, nil
 if request == TICK_REQUEST then
     pass_tick(snapshot)
+elseif EVICTED_KEYS[request] then
+    snapshot.keys[EVICTED_KEYS[request]] = nil
 else
     write_keys(snapshot.keys)
     reply, token = REQUESTS[request](step)
     token = token and ordinal(snapshot, token)
     snapshot.keys = read_keys()
+    if not TRACKS_ORDER then
+        forget_order(snapshot)
+    end
     if not IS_ONE_MICROSECOND then
         pass_microseconds(snapshot)
     end
@@ -69,4 +106,9 @@ for other = 0, 2 do
     answer[6 + other] = token_of(snapshot, owner)
     answer[9 + other] = step.published[other] or 0
 end
+answer[12] = bit.band(holders(), bit.bnot(former_holders))
+answer[13] = step.is_refused and 1 or 0
+answer[14] = step.loss_age or 0
+answer[15] = step.reported_run or 0
+answer[16] = step.reported_evicted or 0
 return answer

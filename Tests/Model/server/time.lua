@@ -5,12 +5,18 @@
 local NOW = 1800000000000000
 local LONG_AGO = 1700000000000000
 
--- In ms. After one tick a waiter is late. After two it is dead, and a lease or a pause has ended.
-local LEASE = 3000
+-- In ms. With the usual lease of two ticks, a waiter is late after one. After two it is dead, and a lease or a pause has ended.
+local LEASE = 1500 * LEASE_TICKS
 local TICK = 1510
 
--- Tokens as 1, 2, 3, in their order.
+-- No script compares the mark's time with a lease, so it has its own tick: one second, which is the unit of the uptime.
+local MARK_TICK = 1000
+
+-- Tokens as 1, 2, 3, in their order. Without TRACKS_ORDER each is 1, so that runs need no limit of grants.
 local function ordinal(snapshot, token)
+    if not TRACKS_ORDER then
+        return 1
+    end
     token = tonumber(token)
     if token >= NOW then
         return snapshot.issued + 1 + token - NOW
@@ -81,7 +87,7 @@ local function age_lock(snapshot)
     if lock.ttl < 0 then
         snapshot.keys.lock = nil
     elseif lock.kind == 'zset' then
-        local just_expired = NOW / 1000 + LEASE - 2 * TICK
+        local just_expired = NOW / 1000 + LEASE - LEASE_TICKS * TICK
         for owner, ending in pairs(lock.content) do
             lock.content[owner] = digits(math.max(ending - TICK, just_expired))
         end
@@ -93,9 +99,17 @@ local function age_heartbeats(snapshot)
     local clients = content(snapshot, 'clients')
     for field, beat in pairs(clients) do
         if string.find(field, '^beat:') then
-            local ticks = string.find(field, '^beat:f') and 3 or 2
+            local ticks = string.find(field, '^beat:f') and 3 or LEASE_TICKS
             clients[field] = digits(math.max(beat - 1000 * TICK, NOW - 1000 * TICK * ticks))
         end
+    end
+end
+
+-- A loss gets no older than the longest grace, when every pause is over. One that was older from the start stays so.
+local function age_mark(snapshot)
+    local lost, rest = string.match(snapshot.mark, '^(%d+)( .*)$')
+    if NOW / 1000 - lost < LONGEST_GRACE * MARK_TICK then
+        snapshot.mark = digits(lost - MARK_TICK) .. rest
     end
 end
 
@@ -106,4 +120,7 @@ local function pass_tick(snapshot)
         age_lock(snapshot)
     end
     age_heartbeats(snapshot)
+    if snapshot.mark then
+        age_mark(snapshot)
+    end
 end

@@ -3,7 +3,7 @@
  * A client can pause for any time between its requests, which also stands for a crash. Only a slow client can pause while
  * a request or a reply is under way.
  *
- * search.py defines the bounds:
+ * bounds.py defines the bounds:
  *   CLIENTS          2 or 3, each with one claim
  *   WRITERS          a bit for each client whose claim is exclusive
  *   READERS          a bit for each client whose claim is shared
@@ -15,8 +15,8 @@
  *   ONE_MICROSECOND  the server's clock stands still between two ticks
  */
 
+#include "protocol.pml"
 #include "state.pml"
-#include "printing.pml"
 #include "properties.pml"
 #include "server.pml"
 #include "client.pml"

@@ -4,31 +4,7 @@
 #define LEASE 2
 #define PAUSE 2
 
-/* Requests and replies. server/step.lua uses the same numbers. */
-#define ACQUIRE 1
-#define HEARTBEAT 2
-#define RENEW 3
-#define RELEASE 4
-#define BATCHED_ACQUIRE 5
-#define BATCHED_RELEASE 6
-#define TICK 7
-
-#define GRANTED 1
-#define QUEUED 2
-#define YES 3
-#define NO 4
-/* A batched claim was not granted, and got a place to join the queue at. */
-#define PLACED 5
-/* Not a reply, but the message `granted`. */
-#define MESSAGE 6
-
-#define flag(c) (1 << (c))
-#define has(set, c) (((set) >> (c)) & 1)
 #define isSlow(c) has(SLOW, c)
-#define isWriter(c) has(WRITERS, c)
-#define isReader(c) has(READERS, c)
-#define isSameMode(a, b) (isWriter(a) == isWriter(b) && isReader(a) == isReader(b))
-#define countDown(ticks) ticks = (ticks > 0 -> ticks - 1 : 0)
 
 mtype = { New, MustAcquire, Acquiring, Waiting, Holding, MustRelease, Releasing, Done };
 

@@ -1,7 +1,13 @@
 /* The server: a real Redis runs the product's scripts. See server/bridge.c. */
 
-c_decl {
-    \#include "bridge.h"
+inline printHolders() {
+    for (other : 0 .. CLIENTS - 1) {
+        if
+        :: tokenOf[other] != 0 -> printf("; client %d has token %d", other, tokenOf[other])
+        :: else
+        fi
+    }
+    printf("\n")
 }
 
 /* Runs `request` for a client, and updates the snapshot and all that is read from it. */
