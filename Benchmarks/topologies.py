@@ -38,6 +38,8 @@ def time_to_grant(dlock: str, topology: Topology, fault: signal.Signals) -> tupl
     topology.primary.process.send_signal(fault)
     # A cluster is entered by a node that lives.
     url = topology.url if topology.sentinels else f"redis+cluster://{topology.replica.address}"
+    # The pause after a failover would hide how fast the client follows it.
+    url += "?restart-grace=off"
     command = [dlock, "run", "--quiet", "--wait", "90s", "--store", url, "job", "--", "date", "+%s.%N"]
     with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL) as waiter:
         written = wait_until("failover", lambda: topology.replica.takes_writes("job"))

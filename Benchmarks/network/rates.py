@@ -74,7 +74,7 @@ class Bench(NamedTuple):
     def measure(self, client: str, case: Case, proxy: Proxy) -> Result:
         # The peers exit with locks held, and their last requests may still be in the proxy.
         time.sleep(0.1)
-        self.server.ask("FLUSHALL")
+        self.server.empty()
         before = proxy.cpu_seconds()
         command = self.command(client, case, proxy.port)
         timeout = float(self.seconds) + TIMEOUT_SECONDS

@@ -37,7 +37,7 @@ FREE = ["{key}", "{token} dlock"]
 RELEASE = [*KEYS, "{token}"]
 CHANNEL = "dlock:{client}"
 # Commands of whoever sets up a client or a measurement.
-OVERHEAD = {"config|resetstat", "flushall", "info", "script|load", "ping", "hello", "client|setinfo", "client|setname", "command"}
+OVERHEAD = {"config|resetstat", "info", "script|load", "ping", "hello", "client|setinfo", "client|setname", "command"}
 
 
 def note(text: str) -> None:
@@ -98,7 +98,7 @@ class Bench:
         if name in self.refused:
             return
         self.server.process.pin({self.cores[1]} if pinned else set(self.cores))
-        self.server.command("FLUSHALL")
+        self.server.empty()
         self.server.command("CONFIG", "RESETSTAT")
         cpu = self.server.cpu_seconds()
         if pinned:

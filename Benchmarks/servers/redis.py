@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The system's redis-server without persistence: alone, with sentinels, or as a cluster."""
 
+import re
 import subprocess
 from contextlib import ExitStack
 
@@ -9,6 +10,9 @@ from .processes import Process, free_port, temporary_folder, wait_until
 
 DOWN_AFTER_MS = 1000
 SLOTS = 16384
+MARK = "{dlock-server}:dlock:note"
+# A local server without a mark for a prefix or a cluster's node grants locks from this uptime on, which is rounded.
+GRANTING_UPTIME = 5
 
 
 class Server:
@@ -25,12 +29,26 @@ class Server:
         mode = ["--sentinel"] if is_sentinel else []
         self.process = Process(stack, ["redis-server", str(file), *mode], folder)
         self.process.wait_until_ready("Redis", lambda: self.ask("PING") == "PONG")
+        if self.info("redis_mode") == "standalone" and self.info("role") == "master":
+            self.end_pause()
 
     def ask(self, *words: object) -> str:
         """The reply or error, on a new connection. Empty if the server is down."""
         command = ["redis-cli", "-p", str(self.port), *map(str, words)]
         done = subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=30, check=False)
         return done.stdout.strip()
+
+    def info(self, field: str) -> str:
+        """Empty if the server does not show the field."""
+        return "".join(re.findall(rf"^{field}:(\S*)", self.ask("INFO"), re.MULTILINE))
+
+    def end_pause(self) -> None:
+        """Writes the mark of a server that has lost no locks since 1970, so that clients with the plain URL need not wait."""
+        self.ask("SET", MARK, f"0 restart {self.info('run_id')} {self.info('master_replid2')} 0 0")
+
+    def empty(self) -> None:
+        self.ask("FLUSHALL")
+        self.end_pause()
 
     def takes_writes(self, key: str) -> bool:
         return self.ask("SET", f"{{{key}}}:probe", "1", "PX", "1000") == "OK"
@@ -54,6 +72,8 @@ class Topology:
         self.sentinels = sentinels
         wait_until("writes", lambda: primary.takes_writes("job"))
         wait_until("replica", lambda: "master_link_status:up" in replica.ask("INFO", "replication"))
+        # The replica has started after all primaries.
+        wait_until("end of the pause", lambda: int(replica.info("uptime_in_seconds")) >= GRANTING_UPTIME)
 
     def names_replica(self) -> bool:
         """Whether most of the sentinels name the replica as the primary; also if there are none."""

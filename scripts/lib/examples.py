@@ -45,7 +45,7 @@ class Case(unittest.TestCase):
     def setUp(self) -> None:
         self.stack = self.enterContext(contextlib.ExitStack())
         self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
-        self.redis = Server(self.stack)
+        self.redis = Server(self.stack, "appendonly yes")
         self.environment = {"PATH": f"{BUILD}:{os.environ['PATH']}", "DLOCK_STORE": f"redis://{self.redis.address}"}
 
     def succeed(self, *words: object) -> str:

@@ -30,7 +30,7 @@ in_image() {
 openssl req -x509 -newkey rsa:2048 -noenc -subj /CN=test -addext subjectAltName=IP:127.0.0.1 -keyout key -out cert 2>/dev/null
 port=$(python3 -c 'import socket; print(socket.create_server(("127.0.0.1", 0)).getsockname()[1])')
 redis-server --bind 127.0.0.1 --port 0 --tls-port "$port" --tls-cert-file cert --tls-key-file key --tls-auth-clients no \
-    --save '' >redis.log &
+    --save '' --appendonly yes >redis.log &
 server=$!
 
 job=(run --store "rediss://127.0.0.1:$port" --once-each month --zone Europe/Berlin report -- id)
