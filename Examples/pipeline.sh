@@ -1,7 +1,6 @@
 #!/bin/sh
 # A deployment in steps, each of which could be a job of its own on a machine of its own: pass $lease on as a variable or an artifact.
 # Needs a store whose locks outlive a process: DLOCK_STORE=redis://db1, or PostgreSQL.
-# A Redis URL with restart-grace=30s refuses the lease of 10m: see docs/guides/pipelines.md.
 set -eu
 
 lease=

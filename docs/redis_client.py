@@ -2,8 +2,9 @@
 """A lock on Redis that queues with the clients of dlock: what redis-protocol.md says, as a program.
 
 It takes locks exclusively, on one server, for one thread, and needs the package `redis`. The tests of dlock let it compete with
-dlock's own clients. What a program for every day needs besides: several servers, reconnecting, renewing in time, the
-restart grace.
+dlock's own clients. What a program for every day needs besides: several servers, reconnecting, renewing in time.
+
+It ignores the restart grace (duties 8 and 9). So after a loss of data, it can hold a lock beside a former holder.
 """
 
 import os

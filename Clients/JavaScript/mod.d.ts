@@ -12,7 +12,7 @@ export interface LockOptions {
     timeoutMs?: number | undefined;
     /**
      * The lease, which dlock renews; 30 s by default. Files have none, and ZooKeeper uses its session timeout. On
-     * Redis, at most the URL's `restart-grace`.
+     * Redis, a holder outlasts at most the URL's `restart-grace` (30 s) without a renewal.
      */
     ttlMs?: number | undefined;
     /**

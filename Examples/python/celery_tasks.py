@@ -1,6 +1,6 @@
 """A Celery task that never overlaps with itself, on any worker.
 
-    export DLOCK_STORE='redis://db1?restart-grace=30s' CELERY_BROKER_URL=redis://db1
+    export DLOCK_STORE=redis://db1 CELERY_BROKER_URL=redis://db1
     celery --workdir Examples/python --app celery_tasks worker
 """
 

@@ -1,6 +1,6 @@
 """A gunicorn configuration that runs APScheduler in one worker, among all workers of all machines.
 
-    export DLOCK_STORE='redis://db1?restart-grace=30s'
+    export DLOCK_STORE=redis://db1
     gunicorn --config Examples/python/gunicorn_scheduler.py --workers 4 myapp:application
 
 REPORT_SECONDS sets the period of the report; the default is an hour.

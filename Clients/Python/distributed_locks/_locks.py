@@ -92,7 +92,7 @@ class Locks(Client):
         Args:
             timeout: Seconds to wait. The default is no limit. Then it raises LockTimeoutError, or LockBusyError for 0.
             ttl: Seconds of the lease, which dlock renews; 30 by default. Files have none, and ZooKeeper uses its session
-                timeout. On Redis, at most the URL's `restart-grace`.
+                timeout. On Redis, a holder outlasts at most the URL's `restart-grace` (30 s) without a renewal.
             hold_at_most: Seconds after which the locks are released, even if this program hangs. Without it, a program
                 that hangs keeps its locks. The lease counts as lost a third of that time earlier, but at most 5 s: with
                 3, the work has to end after 2 s.
