@@ -54,7 +54,7 @@ def integration(*folders: str) -> tuple[str, ...]:
 CONCURRENT = tuple(
     f"Portable/{folder}" for folder in ("DistributedLocksTests/Examples", "FileLocksTests", "LockStoresTests", "NetworkSupportTests")
 )
-IN_NO_PART = ("Support", *integration("AllStoresTests/Soak", "RedisServerTests/Soak"))
+IN_NO_PART = ("Support", *integration("AllStoresTests/Soak"))
 """The one test of the first is for `swift test`; scripts/versions, scripts/chaos and scripts/soak run the others."""
 
 IS_SOAK = "DLOCK_SOAK" in os.environ

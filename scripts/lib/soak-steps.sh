@@ -4,7 +4,7 @@
 
 # In the order in which they run. The steps in a chroot come last, since they share no build with the others.
 list_steps() {
-    printf '%s\n' sanitizers thread-sanitizer core order-server pgpool slow-failover
+    printf '%s\n' sanitizers thread-sanitizer core order-server pgpool
     # The step `simulations` replaces two parts.
     python3 -B scripts/lib/parts.py --list | grep -v 'simulation$' | sed 's/^/part-/'
     printf '%s\n' chaos chaos-grid fuzz optimized simulations
@@ -25,7 +25,6 @@ run_step() {
         core) scripts/test --core ;;
         order-server) try_order_server ;;
         pgpool) scripts/test --soak --filter PgpoolTests ;;
-        slow-failover) scripts/test --soak --filter SlowFailoverScriptTests ;;
         part-*) scripts/test --soak --part "${1#part-}" ;;
         chaos-grid) scripts/chaos grid ;;
         simulations) run_simulations ;;

@@ -22,7 +22,6 @@ struct Benchmark: Sendable {
             var configuration = LockConfiguration()
             configuration.logger = .silent
             configuration.allowsBodiesOnEventLoop = isBesideConnection
-            configuration.ttl = lease(upTo: configuration.ttl, store.capabilities)
             return LockService(store, configuration: configuration)
         }
         let run = "dlock-bench-" + String(RandomSource.system.next(), radix: 36)
@@ -75,20 +74,13 @@ struct Benchmark: Sendable {
         )
     }
 
-    /// Holds all resources of the pool but one, so that the clients compete for the last. The leases are long, and need
-    /// no renewal during a short measurement.
+    /// Holds all resources of the pool but one, so that the clients compete for the last. The leases are long, so that
+    /// they need few renewals.
     private func occupy(_ name: String, _ service: LockService) async throws -> LeaseGroup? {
         guard resources > 1 else { return nil }
-        let options = LockOptions(ttl: lease(upTo: .seconds(600), service.capabilities))
+        let options = LockOptions(ttl: .seconds(600))
         let pool = try PoolLocks(service, LockName(name), resources: (0..<resources).map(String.init), options: options)
         return try await pool.acquire(count: resources - 1, .unlimited)
-    }
-
-    /// The wanted TTL, or the longest that the store allows. A restart grace, the time for which a restarted Redis
-    /// server grants no locks, allows only short leases.
-    private func lease(upTo wanted: Duration, _ capabilities: StoreCapabilities) -> Duration {
-        guard case .expiring(let possible) = capabilities.lifetime else { return wanted }
-        return min(wanted, possible.upperBound)
     }
 
     /// Opens a store for each client of a contended scenario, and otherwise one for all. Clients of the memory store

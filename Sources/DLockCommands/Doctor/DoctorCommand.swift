@@ -14,7 +14,7 @@ struct DoctorCommand: AsyncParsableCommand {
               dlock doctor --store redis://db1
 
             Checks the store's configuration, and acquires a test lock. It touches no other lock. It removes \
-            its test data if it has the permission. The mark that starts the restart-grace of a Redis server stays.
+            its test data if it has the permission. The mark by which clients notice data loss on Redis stays.
 
             The exit code is 0 if the store is fit, 1 if it is fit with warnings, and 2 if it is not fit. Settings that are hidden \
             from this user do not change the exit code. With --fail-on unfit, warnings give 0.

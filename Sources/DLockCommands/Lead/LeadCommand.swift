@@ -11,7 +11,7 @@ struct LeadCommand: ParsableCommand {
             """,
         discussion: """
             Example, to be started on every machine:
-              dlock lead --store 'redis://db1?restart-grace=30s' scheduler -- ./scheduler
+              dlock lead --store redis://db1 scheduler -- ./scheduler
 
             One machine leads, and runs the command as 'dlock run' does. The others stand by. If the leader loses the lock, its \
             command is terminated before another machine takes over, except after a forced release. DLOCK_TOKEN has the term number.

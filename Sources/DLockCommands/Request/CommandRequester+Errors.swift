@@ -31,8 +31,7 @@ extension CommandRequester {
             if await alerts(of: name, knownHolders: contention.holders, also: request.names) {
                 return DLockExit.conflict
             }
-            // A restart grace, in which a restarted Redis server grants no locks, is reported even with --quiet.
-            if !isNested, !request.quiet || error.restartGrace != nil {
+            if !isNested, !request.quiet {
                 Console.error(error.description + (await leaseEnd(of: name)))
             }
         case .denied:

@@ -69,6 +69,14 @@ struct CommandRequester: Sendable {
         after waited: Duration = .zero,
         onQueued: @escaping @Sendable (Contention) -> Void = { _ in }
     ) async throws -> LeaseGroup {
+        guard request.timeout == .zero else { return try await ask(after: waited, onQueued) }
+        // `--no-wait` is about other holders. A pause of the store would skip work that no holder does instead.
+        return try await service.outwaitingPause(of: request.names) { try await ask(after: waited, onQueued) }
+    }
+
+    private func ask(after waited: Duration, _ onQueued: @escaping @Sendable (Contention) -> Void) async throws
+        -> LeaseGroup
+    {
         if !request.noWait { await nesting.warn(of: request, in: service) }
         let line = WaitingLine(isEnabled: !request.quiet && !request.noWait, clock: clock, processID: shownProcessID)
         let mayWarn = Atomic(!request.quiet)

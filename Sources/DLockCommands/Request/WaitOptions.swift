@@ -14,7 +14,7 @@ struct WaitOptions: ParsableArguments {
 
     /// Ends the command because the lock is still held.
     func giveUp(_ conflict: LockError) -> Never {
-        if !quiet || conflict.restartGrace != nil { Console.error(conflict.description) }
+        if !quiet { Console.error(conflict.description) }
         Console.exit(conflictExitCode)
     }
 

@@ -13,7 +13,7 @@ struct RunCommand: ParsableCommand {
         discussion: """
             Examples:
               dlock run backup -- pg_dump mydb
-              dlock run --wait 30s --store 'redis://db1?restart-grace=30s' backup -- ./job
+              dlock run --wait 30s --store redis://db1 backup -- ./job
               dlock run --once-each day report -- ./report.sh
 
             dlock waits in a queue for the lock, and runs the command with the same terminal, signals and exit code as without \

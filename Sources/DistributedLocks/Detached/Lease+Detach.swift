@@ -85,8 +85,10 @@ extension LeaseKeeper {
         ended(record, .released)
     }
 
-    /// Renews one lease, and retries during an outage.
+    /// Renews a lease that no process keeps afterwards, and retries during an outage.
     func renew(_ request: RenewalRequest, _ limit: WaitLimit) async -> Renewal {
+        var request = request
+        request.isDurable = true
         let noAnswer = LockError.unreachable(store: store.label, reason: "no answer")
         do {
             return try await outages.retrying(request.claim.name, limit) { _ in

@@ -66,6 +66,7 @@ extension LockService {
                 throw LockError.lost(lease.name, .ended)
             }
         }
+        await store.restartAware?.saveRemoval(of: .detachedLease(ttl: lease.ttl), beside: lease.name)
     }
 
     /// The remaining time to live of a detached lease. Retries like ``renew(_:ttl:)``.
@@ -91,7 +92,7 @@ extension LockService {
     /// - Returns: The lease, with the same fencing token.
     /// - Throws: As ``renew(_:ttl:)``.
     public func attach(_ lease: DetachedLease) async throws -> Lease {
-        if store.withRestartGrace != nil {
+        if capabilities.restartGrace != nil {
             // Borrowed while it waits for the grace, so that a cancellation does not release the lock.
             try await borrow([lease]).release()
         }

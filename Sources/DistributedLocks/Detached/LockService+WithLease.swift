@@ -56,7 +56,7 @@ extension LockService {
                 let held = LeaseGroup(leases: borrowed)
                 borrowed.append(try await held.whileHeld { try await self.attach(lease, isBorrowed: true) })
             }
-            try await awaitEndOfGrace(under: LeaseGroup(leases: borrowed))
+            try await awaitEndOfPause(under: LeaseGroup(leases: borrowed))
             if let loss = LeaseGroup(leases: borrowed).lossError { throw loss }
         } catch {
             await LeaseGroup(leases: borrowed).release()

@@ -120,7 +120,10 @@ final class LeaseKeeper: Sendable {
         span: LockSpan?,
         at now: LeaseClock.Instant
     ) -> Lease {
-        let pace = request.isBorrowed ? RenewalPace(ttl: min(request.ttl, Self.borrowedPace)) : terms.pace
+        var pace = terms.pace
+        if request.isBorrowed {
+            pace = RenewalPace(ttl: min(capabilities.reliance(on: request.ttl), Self.borrowedPace))
+        }
         let machine = LeaseMachine(
             validity: grant.validity,
             pace: grant.validity == .unlimited ? pace : pace.jittered(configuration.random),
@@ -324,7 +327,11 @@ extension LeaseKeeper {
             let records = records.filter { $0.beginRenewal() }
             guard !records.isEmpty else { return }
             defer { for record in records { record.renewals?.end() } }
-            let requests = records.map { RenewalRequest(claim: $0.claim, ttl: $0.ttl) }
+            let requests = records.map { record in
+                var request = RenewalRequest(claim: record.claim, ttl: record.ttl)
+                request.deadline = record.end
+                return request
+            }
             let answers = await self.store.renew(requests)
             for (record, answer) in zip(records, answers) {
                 self.metrics?.renewed(answer)

@@ -14,6 +14,6 @@ final class LockTerms: Sendable {
         self.options = options
         ttl = options.ttl ?? configuration.ttl
         identity = Requester.Identity(holder)
-        pace = RenewalPace(ttl: capabilities.lifetime.renewed(ttl))
+        pace = RenewalPace(ttl: capabilities.lifetime.renewed(capabilities.reliance(on: ttl)))
     }
 }

@@ -100,7 +100,7 @@ package struct OutagePolicy: Sendable {
     /// and 403 for a while.
     func isOutage(_ error: LockError) -> Bool {
         switch error {
-        case .unreachable: true
+        case .unreachable: error.cause != .evicting
         case .storeFailed: servers?.isPartOfFailover(error) ?? false
         default: false
         }

@@ -104,7 +104,10 @@ extension LockService {
             await withdraw(request)
             throw explain(error, lock, request.waitLimit, since: start, watch)
         }
-        if let lease = try lease(from: acquisition, request, lock, since: start, watch) { return lease }
+        if let lease = try lease(from: acquisition, request, lock, since: start, watch) {
+            if let atLeast = lock.options.holdAtLeast { try await checkMinimumHold(atLeast, of: lease) }
+            return lease
+        }
         await withdraw(request)
         throw LockError.unreachable(store: store.label, reason: "its reply arrived after the lease had expired")
     }

@@ -17,9 +17,6 @@ extension LockService {
         if let label = lock.terms.identity.holder.label, label.utf8.count > longest {
             throw .invalid("a label in \(store.label) has at most \(longest) bytes; this one has \(label.utf8.count)")
         }
-        if let atLeast = lock.options.holdAtLeast {
-            try keeper.capabilities.leaseLimit?.check(atLeast, of: "a minimum hold")
-        }
         guard let atMost = lock.options.holdAtMost else { return }
         guard atMost > .zero else { throw .invalid("holdAtMost must be longer than zero") }
         if let atLeast = lock.options.holdAtLeast, atLeast > atMost {
@@ -39,7 +36,6 @@ extension LockService {
 extension LeaseKeeper {
     func check(ttl: Duration) throws(LockError) {
         if case .expiring(let range) = capabilities.lifetime, !range.contains(ttl) {
-            try capabilities.leaseLimit?.check(ttl)
             throw .invalid(
                 "\(store.label) takes leases from \(range.lowerBound.shortText) to \(range.upperBound.shortText); "
                     + "\(ttl.shortText) was requested"

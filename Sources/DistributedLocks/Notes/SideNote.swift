@@ -21,10 +21,18 @@ struct SideNote: Sendable {
     private let name: LockName
     /// Whether it can be updated while a closed service keeps its store open for bodies.
     private let outlastsClosing: Bool
+    /// See ``DurableWrite``.
+    private let isDurable: Bool
 
     private var store: any LockStore { service.store }
 
-    init(_ word: String, of lock: LockName, _ service: LockService, outlastsClosing: Bool = false) throws(LockError) {
+    init(
+        _ word: String,
+        of lock: LockName,
+        _ service: LockService,
+        outlastsClosing: Bool = false,
+        isDurable: Bool = false
+    ) throws(LockError) {
         guard service.capabilities.keepsNotes else {
             throw .unsupported(store: service.store.label, feature: "sequences and histories, which need notes")
         }
@@ -33,6 +41,7 @@ struct SideNote: Sendable {
         }
         (self.service, self.name) = (service, name)
         self.outlastsClosing = outlastsClosing
+        self.isDurable = isDurable
     }
 
     func read() async throws -> [UInt8] {
@@ -55,8 +64,9 @@ struct SideNote: Sendable {
         guard let hold = try await lock() else { return false }
         do {
             var isDone = true
-            if let bytes = try await change(store.note(of: name)) {
-                isDone = try await store.writeNote(bytes, under: hold.claim, keptFor: Self.lifetime)
+            let former = try await store.note(of: name)
+            if let bytes = try await change(former) {
+                isDone = try await write(bytes, replacing: former.bytes, under: hold.claim)
                 // A history can need several writes.
                 if isDone { service.noteQueueMoved() }
             }
@@ -73,8 +83,22 @@ struct SideNote: Sendable {
         }
     }
 
+    /// A durable write that the server has taken, and could not keep, is undone: no work starts under it.
+    private func write(_ bytes: [UInt8], replacing former: [UInt8], under claim: LockClaim) async throws -> Bool {
+        do {
+            return try await store.writeNote(bytes, under: claim, keptFor: Self.lifetime, isDurable: isDurable)
+        } catch let error as LockError where isDurable && !error.isServerReply {
+            let isUndone = try? await store.writeNote(former, under: claim, keptFor: Self.lifetime)
+            throw isUndone == true ? error : error.adding("the number may be stored, though its work has not begun")
+        }
+    }
+
     private func lock() async throws -> Hold? {
-        if let hold = try await lock(timeout: .zero) { return hold }
+        do {
+            if let hold = try await lock(timeout: .zero) { return hold }
+        } catch let error as LockError where error.cause == .paused {
+            // The request below waits for its end.
+        }
         let executor = service.configuration.taskExecutor
         let request = Task.begun(on: executor) {
             try await service.capabilities.writesCompete ? poll() : lock(timeout: Self.longestWait)

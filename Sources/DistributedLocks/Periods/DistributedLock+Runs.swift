@@ -43,6 +43,7 @@ extension DistributedLock {
                 throw LockError.lost(lease.name, lease.state.lossReason ?? .removed)
             }
         }
+        await store.restartAware?.saveRemoval(of: .note, beside: name)
     }
 }
 

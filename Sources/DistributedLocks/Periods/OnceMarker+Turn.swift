@@ -62,6 +62,10 @@ extension OnceMarker {
                 guard let time = periodWait.pauseAfterConflict(at: clock.now) else { throw error }
                 try await pause(for: time)
                 continue
+            } catch let error as LockError where error.cause == .paused {
+                // The timeout is for other holders, which do the work instead. A pause would only cost the job its run.
+                try await lock.service.awaitEndOfPause(of: [lock.name], sleep: pause(for:))
+                continue
             }
 
             // The previous holder may just have run the job, and the wait may have reached the end of a period.

@@ -22,6 +22,9 @@ package struct OnceMarker: Sendable {
         /// How long it is until the period begins; zero if it has.
         package var lead: Duration { period?.start.age(of: noteBefore.storeTime) ?? .zero }
 
+        /// Later work relies on how a named slot has ended. A period is followed by the next one.
+        fileprivate var hasDurableOutcome: Bool { period == nil }
+
         /// The note of the run.
         fileprivate var note: OnceNote {
             var note = OnceNote(run, after: OnceNote(noteBefore.bytes))
@@ -121,10 +124,13 @@ package struct OnceMarker: Sendable {
     ///   begin then. The slot may be marked all the same: see ``takeBack(_:_:)``.
     package func begin(_ due: DueRun, _ lease: Lease) async throws {
         warnOfDisplacedSlot(due)
-        guard guarantee == .atMostOnce else { return }
+        guard guarantee == .atMostOnce else {
+            if due.hasDurableOutcome { try await lock.service.checkDurability(of: .note, under: lease) }
+            return
+        }
         var note = due.note
         note.owner = lease.owner
-        guard try await write(note.bytes, keptFor: lifetime(of: note), lease) == true else {
+        guard try await write(note.bytes, keptFor: lifetime(of: note), isDurable: true, lease) == true else {
             throw loss(of: lease)
         }
     }
@@ -137,6 +143,7 @@ package struct OnceMarker: Sendable {
         guard guarantee == .atMostOnce else { return }
         let answer = await writeInAnyCase(due.noteBefore.bytes, keptFor: OnceSchedule.namedSlotLifetime, lease)
         guard try answer.get() != nil else { throw noAnswer }
+        await store.restartAware?.saveRemoval(of: .note, beside: lock.name)
     }
 
     /// Records how the work has ended, also in a cancelled task. Work that runs at least once marks its slot now, if it
@@ -158,7 +165,12 @@ package struct OnceMarker: Sendable {
         let reason: LockError
         // Without the lock, only a mark that must be there is worth a request. Closing keeps the lock for its body.
         let isWritable = guarantee == .atLeastOnce || [nil, .closed].contains(lease.state.lossReason)
-        switch isWritable ? await writeInAnyCase(note.bytes, keptFor: lifetime(of: note), lease) : .success(false) {
+        var answer = Result<Bool?, any Error>.success(false)
+        if isWritable {
+            let time = lifetime(of: note)
+            answer = await writeInAnyCase(note.bytes, keptFor: time, isDurable: due.hasDurableOutcome, lease)
+        }
+        switch answer {
         case .success(true?): return nil
         case .success(false?): reason = loss(of: lease)
         case .success(nil): reason = noAnswer
@@ -191,32 +203,43 @@ package struct OnceMarker: Sendable {
     ///
     /// - Returns: Whether it is written; `nil` if the lock is lost, and an attempt without an answer may have written
     ///   it.
-    private func write(_ note: [UInt8], keptFor time: Duration, _ lease: Lease) async throws -> Bool? {
+    private func write(_ note: [UInt8], keptFor time: Duration, isDurable: Bool, _ lease: Lease) async throws -> Bool? {
         try await keeper.outages.retrying(lock.name, .until(deadline(under: lease))) { mayBeWritten -> Bool? in
-            let isWritten = try await store.writeNote(note, under: lease.record.claim, keptFor: time)
+            let isWritten = try await store.writeNote(
+                note,
+                under: lease.record.claim,
+                keptFor: time,
+                isDurable: isDurable
+            )
             return !isWritten && mayBeWritten ? nil : isWritten
         }
     }
 
     /// Writes a note, also in a cancelled task. Such a task waits no longer than for a release.
     ///
-    /// - Returns: As ``write(_:keptFor:_:)``; also `nil` if the store has not answered in time.
+    /// - Returns: As ``write(_:keptFor:isDurable:_:)``; also `nil` if the store has not answered in time.
     private func writeInAnyCase(
         _ note: [UInt8],
         keptFor time: Duration,
+        isDurable: Bool = false,
         _ lease: Lease
     ) async -> Result<Bool?, any Error> {
         let outcome = Latch<Result<Bool?, any Error>>()
         // A little longer than the attempts, whose last error is the better reason.
-        let (start, end) = (store.clock.now, deadline(under: lease).advanced(by: .seconds(1)))
+        var end: LeaseClock.Instant { deadline(under: lease).advanced(by: .seconds(1)) }
+        let start = store.clock.now
         keeper.releases.start(onCallersThread: true) {
             do {
-                outcome.open(.success(try await write(note, keptFor: time, lease)))
+                outcome.open(.success(try await write(note, keptFor: time, isDurable: isDurable, lease)))
             } catch {
                 outcome.open(.failure(error))
             }
         }
-        return await keeper.value(of: outcome, from: start, until: end) ?? .success(nil)
+        // One attempt at a durable write can outlast a short lease, which is renewed meanwhile.
+        repeat {
+            if let answer = await keeper.value(of: outcome, from: start, until: end) { return answer }
+        } while isDurable && !Task.isCancelled && store.clock.now < end
+        return .success(nil)
     }
 
     private var noAnswer: LockError { .unreachable(store: store.label, reason: "it has not answered in time") }

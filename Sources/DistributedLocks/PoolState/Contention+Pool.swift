@@ -3,8 +3,8 @@
 // holder.
 
 extension Contention {
-    /// The pseudo-holders that stand for a store's reason to grant nothing, such as a restart grace. They have a label,
-    /// but no process.
+    /// The pseudo-holders that stand for a store's reason to grant nothing, such as another program's key. They have a
+    /// label, but no process.
     private var barriers: [Holder] {
         holders.filter { $0.label != nil && $0.host == nil && $0.processID == nil && $0.waitingSince == nil }
     }

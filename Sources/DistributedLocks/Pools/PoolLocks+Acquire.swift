@@ -114,6 +114,10 @@ extension PoolLocks {
             return LockError.busy(name, reason.observed(at: wallClock.now))
         }
         guard (error as? LockError)?.isConflict == true else { return error }
+        // A request that has tried no lock has not met a pause. The holders that it saw may be those of a snapshot.
+        if let pause = try? await service.store.restartAware?.pause(of: name) {
+            return pause.error(store: service.store.label)
+        }
         let (waited, deadlock) = (start.duration(to: service.clock.now), watch?.found)
         let holders = (try? await service.store.status(of: name))?.asPool(queue: nil).holders.map(\.holder) ?? []
         var contention = Contention(holders: holders.map(HoldMark.decode), observedAt: wallClock.now)
@@ -124,16 +128,7 @@ extension PoolLocks {
             contention.ahead = own.asPoolQueue(on: service.capabilities).ahead
         default: break
         }
-        if let grace = await restartGrace(in: error) { contention.holders.append(grace) }
         if contention.holders.isEmpty, evidence.isUnanswered(error) { return service.unansweredWait }
         return limit == .none ? LockError.busy(name, contention) : .timedOut(name, after: waited, contention)
-    }
-
-    /// The server's restart grace (a time in which it grants nothing) as a pseudo-holder; `nil` if there is none. A
-    /// request that has tried no lock has not met the grace, so the store is asked too.
-    private func restartGrace(in conflict: any Error) async -> Holder? {
-        if let met = (conflict as? LockError)?.restartGrace { return met }
-        guard let remaining = try? await service.store.withRestartGrace?.remainingGrace(of: name) else { return nil }
-        return remaining > .zero ? .restartGrace(endingIn: remaining) : nil
     }
 }

@@ -157,8 +157,6 @@ struct PoolRequest: Sendable {
             for case (let resource, .failure(let error)) in zip(batch, results) {
                 busy.append(resource)
                 switch error {
-                case let error as LockError where limit == .none && error.restartGrace != nil:
-                    obstacle = error
                 case LockError.busy:
                     break
                 case let error as LockError where error.isAboutDamagedFile:

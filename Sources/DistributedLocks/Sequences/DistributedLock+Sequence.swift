@@ -40,7 +40,7 @@ extension DistributedLock {
     }
 
     var sequenceNote: SideNote {
-        get throws(LockError) { try SideNote("sequence", of: name, service) }
+        get throws(LockError) { try SideNote("sequence", of: name, service, isDurable: true) }
     }
 }
 

@@ -6,6 +6,10 @@ public struct RenewalRequest: Sendable {
     public let ttl: Duration
     /// For an attach: whether the claim stays held when the store closes.
     package var isBorrowed = false
+    /// When the lease of a running holder ends without this renewal.
+    package var deadline: LeaseClock.Instant?
+    /// Whether the lease has to last without a process from now on; see ``DurableWrite``.
+    package var isDurable = false
     /// The token of a detached writer, as the store knows it. A server that has lost its upgrade has a lower one.
     package var writerToken: FencingToken?
 

@@ -52,8 +52,8 @@ public struct StoreCapabilities: Hashable, Sendable {
     public var signalsChanges: Bool
     /// The longest label of a holder, in bytes: at least 256, and at most ``Holder/maximumLabelLength``.
     public var maximumLabelLength: Int
-    /// The setting behind the upper bound of ``lifetime``. It limits `holdAtLeast`, too.
-    package var leaseLimit: LeaseLimit?
+    /// For how long a server that may have lost locks grants none; `nil` if it has no such pause.
+    package var restartGrace: Duration?
     /// Whether its queue honours ``Requester/goesNext``.
     package var supportsNext = false
     /// Whether joining a queue can make a write of the holder fail, since both replace one record.
@@ -92,6 +92,10 @@ public struct StoreCapabilities: Hashable, Sendable {
 }
 
 extension StoreCapabilities {
+    /// For how long a holder relies on a lease without a renewal. The server may have lost a longer lease, and grants
+    /// the lock again after the ``restartGrace``.
+    package func reliance(on ttl: Duration) -> Duration { restartGrace.map { min($0, ttl) } ?? ttl }
+
     /// The same with ``supportsNext``.
     package func supportingNext() -> Self {
         var capabilities = self

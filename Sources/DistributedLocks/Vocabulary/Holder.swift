@@ -8,8 +8,6 @@ public struct Holder: Hashable, Sendable {
     public var processID: Int32?
     /// Whether its request has ``LockOptions/goesNext``.
     public internal(set) var goesNext = false
-    /// Whether this stands for the restart grace of a server, and not for a process.
-    var isRestartGrace = false
     /// Set if the process is the script of a `dlock hold`.
     package var holdMark: HoldMark?
     /// The Unix user of that process. Only a history, and a status of a folder that a group shares, have it.

@@ -5,11 +5,16 @@ extension LockError {
         /// A system call has failed, for example with `ECONNREFUSED` or `ENOSPC`.
         case system(errno: Int32)
         /// A server has refused a request, with its own code: `OOM` on Redis, `-102` on ZooKeeper. `UNCONFIRMED`
-        /// stands for a Redis `WAIT` that has counted too few replicas.
+        /// stands for a write that the replicas or the disk have not confirmed, `PAUSED` for a server that may have lost
+        /// locks and grants none yet, and `EVICTING` for one that keeps losing them.
         case server(code: String)
 
-        /// The primary has carried out a request, and too few replicas have confirmed it.
+        /// The primary has carried out a request, and its replicas or its disk have not confirmed it.
         package static let unconfirmed = Cause.server(code: "UNCONFIRMED")
+        /// A pause has refused the request, and will end.
+        package static let paused = Cause.server(code: "PAUSED")
+        /// The same, but the pause keeps beginning again.
+        package static let evicting = Cause.server(code: "EVICTING")
     }
 
     /// The report behind an error that is `unreachable`, `denied` or `storeFailed`; the last one if several addresses
@@ -28,11 +33,16 @@ extension LockError {
     }
 
     /// The same error with a cause, if it is one that can have a cause.
-    package func caused(by cause: Cause) -> LockError {
+    package func caused(by cause: Cause) -> LockError { appending(" \(cause)") }
+
+    /// The same error with a further clause, if it is one that has a reason.
+    func adding(_ clause: String) -> LockError { appending("; \(clause)") }
+
+    private func appending(_ text: String) -> LockError {
         switch self {
-        case .unreachable(let store, let reason): .unreachable(store: store, reason: "\(reason) \(cause)")
-        case .denied(let store, let reason): .denied(store: store, reason: "\(reason) \(cause)")
-        case .storeFailed(let store, let reason): .storeFailed(store: store, reason: "\(reason) \(cause)")
+        case .unreachable(let store, let reason): .unreachable(store: store, reason: reason + text)
+        case .denied(let store, let reason): .denied(store: store, reason: reason + text)
+        case .storeFailed(let store, let reason): .storeFailed(store: store, reason: reason + text)
         default: self
         }
     }

@@ -67,10 +67,19 @@ extension FaultyStore: WaiterRemoving {
 extension FaultyStore: RestartAware {
     private var restarting: (any RestartAware)? { base as? any RestartAware }
 
-    package var restartGrace: Duration? { restarting?.restartGrace }
+    package func pause(of name: LockName) async throws -> GrantPause? { try await restarting?.pause(of: name) }
 
-    package func remainingGrace(of name: LockName) async throws -> Duration {
-        try await restarting?.remainingGrace(of: name) ?? .zero
+    package func checkDurability(of write: DurableWrite, beside name: LockName) async throws {
+        try await restarting?.checkDurability(of: write, beside: name)
+    }
+
+    package func writeDurableNote(_ bytes: [UInt8], under claim: LockClaim, keptFor time: Duration) async throws -> Bool
+    {
+        try await call(.writeNote) { try await base.writeNote(bytes, under: claim, keptFor: time, isDurable: true) }
+    }
+
+    package func saveRemoval(of write: DurableWrite, beside name: LockName) async {
+        await restarting?.saveRemoval(of: write, beside: name)
     }
 
     package func hasReconnected(within time: Duration) -> Bool { restarting?.hasReconnected(within: time) ?? false }

@@ -109,6 +109,13 @@ struct ChannelTransport: Transport {
         try? channel.pipeline.syncOperations.handler(type: NIOSSLClientHandler.self).peerCertificate?.toDERBytes()
     }
 
+    var localAddress: HostAddress? {
+        guard let address = channel.localAddress, let host = address.ipAddress, let port = address.port else {
+            return nil
+        }
+        return HostAddress(host: host, port: port)
+    }
+
     func startTLS() throws(ConnectionFailure) {
         guard let (tls, host) = upgrade else { throw ConnectionFailure(.unusable, "TLS is not configured") }
         do {

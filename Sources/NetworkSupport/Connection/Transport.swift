@@ -17,6 +17,9 @@ package protocol Transport: Sendable {
     /// The server's certificate in DER, after the TLS handshake.
     var peerCertificate: [UInt8]? { get }
 
+    /// This end of a TCP connection; `nil` for other kinds.
+    var localAddress: HostAddress? { get }
+
     /// Passes the bytes to handlers of SwiftNIO. The receiver then gets only the end of the connection.
     func install(_ handlers: [any ChannelHandler]) throws -> any Channel
 }
@@ -30,6 +33,9 @@ extension Transport {
 
     /// None.
     package var peerCertificate: [UInt8]? { nil }
+
+    /// None.
+    package var localAddress: HostAddress? { nil }
 
     /// Fails.
     package func install(_ handlers: [any ChannelHandler]) throws -> any Channel {

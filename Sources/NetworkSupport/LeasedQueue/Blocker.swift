@@ -14,8 +14,8 @@ package struct Blocker: Hashable, Sendable {
     package let holders: [Holder]
     /// The time between heartbeats if the store dictates it; `nil` if the client derives it from the lease.
     package var heartbeatInterval: Duration?
-    /// Whether the server grants no lock at all for the ``remaining`` time. The Redis store pauses like this after a
-    /// restart of the server, which may have forgotten its holders.
+    /// Whether the server grants no lock at all for the ``remaining`` time. The Redis store pauses like this while
+    /// its server may have forgotten holders that still work.
     package var isPaused = false
 
     package init(handsOver: Bool, remaining: Duration?, holders: [Holder]) {

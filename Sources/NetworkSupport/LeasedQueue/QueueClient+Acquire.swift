@@ -37,7 +37,11 @@ extension QueueClient {
                 case .otherLimit(let limit): throw Self.otherLimit(limit, record.claim)
                 }
                 if let confirmer = store.grantConfirmer, case .granted(let grant) = outcome {
-                    outcome = try await confirm(grant, record, with: confirmer, on: store, &retries)
+                    if let accepted = confirmer.accepted(grant, of: record) {
+                        outcome = .granted(accepted)
+                    } else {
+                        outcome = try await confirm(grant, record, with: confirmer, on: store, &retries)
+                    }
                 }
                 switch outcome {
                 case .granted(let grant): return .granted(try hold(record, grant, on: store))
@@ -137,7 +141,7 @@ extension QueueClient {
         do {
             switch try await record.interruption.value(of: admission.slot) {
             // The lease counts from the last confirmed request. If little of it is left, ask again, which renews it.
-            case .granted(let grant) where clock.now >= grant.confirmed.advanced(by: record.claimant.ttl * 4 / 5):
+            case .granted(let grant) where clock.now >= grant.confirmed.advanced(by: reliance(on: record) * 4 / 5):
                 return .again
             case .outOfTime: return .outOfTime(try await withdraw(record, on: store))
             case let outcome: return outcome

@@ -51,6 +51,9 @@ package struct Heartbeat: Sendable {
         }
     }
 
+    /// Ends the waits for the lock with an error.
+    package func failWaiters(_ error: LockError) { client.failWaiters(error) { $0 == name } }
+
     /// Applies the server's reply: records that it has confirmed the waiters, and wakes those that it has granted the
     /// lock. Call this before handling any message that arrived after the reply, since a grant by a message counts its
     /// lease from the last confirmation.

@@ -20,6 +20,9 @@ extension QueueClient {
     /// The record of an owner's claim, if that claim is held.
     package func holder(_ owner: OwnerID) -> ClaimRecord? { state.withLock { $0.holder(owner) } }
 
+    /// For how long the holder relies on a confirmed request.
+    package func reliance(on record: ClaimRecord) -> Duration { capabilities.reliance(on: record.claimant.ttl) }
+
     /// Marks a granted claim as held, has the store watch it, and returns the grant with the deadline of its lease.
     func hold(_ record: ClaimRecord, _ grant: ServerGrant, on store: any QueueStore) throws(LockError) -> Grant {
         let hold = ClaimRecord.Hold(isExclusive: record.mode == .exclusive, isUncontended: grant.isUncontended)
@@ -29,7 +32,8 @@ extension QueueClient {
         replaced?.announce(.again, to: store)
         record.place?.wasGranted(at: clock.now)
         store.holdBegan(record)
-        let deadline = LeaseTerm(ttl: record.claimant.ttl).deadline(confirmedBySending: grant.confirmed)
+        var deadline = LeaseTerm(ttl: reliance(on: record)).deadline(confirmedBySending: grant.confirmed)
+        if let limit = grant.limit { deadline = min(deadline, limit) }
         return Grant(claim: record.claim, token: grant.token, validity: .until(deadline), signals: record)
     }
 

@@ -39,6 +39,7 @@ package final class QueueClient: Sendable {
 
     let label: String
     let requestTimeout: Duration
+    let capabilities: StoreCapabilities
     let clock: LeaseClock
     let random: RandomSource
     let logger: Logger
@@ -48,7 +49,13 @@ package final class QueueClient: Sendable {
     let state = Mutex(State())
 
     /// Makes a client without claims.
-    package init(_ configuration: some ServerConfiguration, on platform: ClientPlatform, timers: Timers) {
+    package init(
+        _ configuration: some ServerConfiguration,
+        on platform: ClientPlatform,
+        timers: Timers,
+        capabilities: StoreCapabilities = .leasedQueue
+    ) {
+        self.capabilities = capabilities
         label = configuration.label
         requestTimeout = configuration.requestTimeout
         clock = platform.clock

@@ -60,10 +60,13 @@ extension QueueStore {
     package var grantConfirmer: (any GrantConfirming)? { nil }
 }
 
-/// A store whose grants count only after a further request, such as one that waits for replicas.
+/// A store whose grants may count only after further steps, such as a wait for replicas.
 package protocol GrantConfirming: AnyObject, Sendable {
-    /// Makes sure that a grant will survive a failover. Returns the grant with a renewed lease; `nil` if the server
-    /// does not have the claim any more.
+    /// The grant, if it needs no further step.
+    func accepted(_ grant: ServerGrant, of record: ClaimRecord) -> ServerGrant?
+
+    /// Makes sure that work may begin under a grant. Returns the grant, perhaps with a renewed lease; `nil` if the
+    /// server does not have the claim any more.
     func confirm(_ grant: ServerGrant, of record: ClaimRecord, since start: LeaseClock.Instant) async throws
         -> ServerGrant?
 }

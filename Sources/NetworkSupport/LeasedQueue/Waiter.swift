@@ -54,6 +54,11 @@ package struct ServerGrant: Sendable {
     package let confirmed: LeaseClock.Instant
     /// Whether no other claim wanted the lock, which allows a faster release.
     package let isUncontended: Bool
+    /// Whether the server has checked this client's conditions for the grant. It has not if another client's release
+    /// has handed the lock over.
+    package var isChecked = false
+    /// The latest deadline of the lease, if the store knows an earlier one than `confirmed` gives.
+    package var limit: LeaseClock.Instant?
 
     package init(token: FencingToken, confirmed: LeaseClock.Instant, isUncontended: Bool = false) {
         (self.token, self.confirmed, self.isUncontended) = (token, confirmed, isUncontended)

@@ -14,17 +14,21 @@ struct RedisHeartbeats: HeartbeatSending {
             return reply
         }
         if let reply { await calls.finishHandOver(of: keys, after: HandOverReply(reply)) }
+        guard let restartGuard = calls.restartGuard(of: keys.slot), let pause = restartGuard.pause else { return }
+        restartGuard.announce(pause)
+        if pause.isEndless { heartbeat.failWaiters(pause.error(store: calls.configuration.label)) }
     }
 
     private func send(_ heartbeat: Heartbeat, _ keys: LockKeys, _ attempt: RouteAttempt) -> PendingRequest? {
-        heartbeat.compose { claimants, isWatching in
+        let trailer = calls.trailer(of: .heartbeat, attempt, at: calls.clock.now)
+        return heartbeat.compose { claimants, isWatching in
             let request = PendingRequest(
                 attempt.route.preface(isWatching: isWatching),
                 call: HeartbeatRequest(keys: keys, claimants: claimants, texts: texts) {
                     heartbeat.answered($0, for: claimants, sent: $1)
-                    calls.restartGuard?.inspect($0.blocker, of: keys, calls)
+                    attempt.target.restartGuard?.inspect($0.blocker)
                 },
-                trailer: calls.trailer(of: .heartbeat, in: keys.slot),
+                trailer: trailer,
                 isKnown: attempt.route.isKnown,
                 salt: attempt.target.salt,
                 deadline: calls.standardDeadline,

@@ -95,7 +95,7 @@ final class ConnectionLoop: ConnectionOwner {
         links[link]?.reader.transport = transport
         links[link]?.credentials = credentials
         let greeter = Greeter(configuration: configuration(of: link), purpose: purpose, platform: platform)
-        greeter.greet(connection, after: former) { self.greeted(link, $0) }
+        greeter.greet(connection, after: former, check: handlers.check()) { self.greeted(link, $0) }
     }
 
     /// The configuration with the password of a link's login.
@@ -181,6 +181,8 @@ final class ConnectionLoop: ConnectionOwner {
         links[number]?.isGreeted = true
         var profile = profile
         profile.server = link.endpoint?.name
+        let ownAddress = link.reader.transport?.localAddress?.description
+        profile.isDirect = configuration.isSocket || ownAddress != nil && ownAddress == profile.connection?.address
         link.connection.accepted(by: profile.server, announcements: profile.announcements, roundTrip: profile.roundTrip)
         link.connection.lacksSubscription.store(profile.lacksSubscription, ordering: .relaxed)
         reconnector.greeted(number)
@@ -218,6 +220,7 @@ final class ConnectionLoop: ConnectionOwner {
 
     private func end(_ link: Link, _ failure: ConnectionFailure) {
         if link.isGreeted {
+            handlers.onEnd(link.reader.lastArrival)
             gate.lost(failure) { $0 === link.connection }
             if !isStopped { handlers.silenceHandler?.report() }
         }

@@ -13,26 +13,29 @@ struct Greeter: Sendable {
     /// - Parameters:
     ///   - connection: The connection to greet on.
     ///   - former: The last connection of the client, which the server ends.
+    ///   - check: A further command; see ``ServerProfile/check``.
     ///   - done: Gets what the server says of itself, or why locks cannot be kept there; on the event loop.
     func greet(
         _ connection: RedisConnection,
         after former: ServerConnection? = nil,
+        check: RedisCommand? = nil,
         done: @escaping (Result<ServerProfile, ConnectionFailure>) -> Void
     ) {
         let done = NIOLoopBound(done, eventLoop: connection.eventLoop)
         platform.tasks.start {
-            let result = await profile(connection, after: former)
+            let result = await profile(connection, after: former, check: check)
             platform.executor.onLoop { done.value(result) }
         }
     }
 
     private func profile(
         _ connection: RedisConnection,
-        after former: ServerConnection?
+        after former: ServerConnection?,
+        check: RedisCommand?
     ) async -> Result<ServerProfile, ConnectionFailure> {
         var isReplica = false
         do throws(LockError) {
-            let handshake = try Handshake(configuration: configuration, purpose: purpose, former: former)
+            let handshake = try Handshake(configuration: configuration, purpose: purpose, former: former, check: check)
             let start = platform.clock.now
             let replies = try await replies(to: handshake, on: connection)
             isReplica = replies.first.map { handshake.refusesAsReplica(ServerProfile(hello: $0)) } ?? false

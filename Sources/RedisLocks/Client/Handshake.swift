@@ -9,18 +9,26 @@ struct Handshake: Sendable {
     let purpose: ConnectionPurpose
     /// The last connection of the client, if it may still be open in a server.
     let former: ServerConnection?
+    /// The check of the server for lost locks; see mark.lua.
+    let check: RedisCommand?
     /// The password as it is now, if there are credentials.
     let password: String?
 
     /// Reads the password.
     ///
     /// - Throws: `LockError.unreachable` if that cannot be done at the moment.
-    init(configuration: RedisConfiguration, purpose: ConnectionPurpose, former: ServerConnection? = nil)
+    init(
+        configuration: RedisConfiguration,
+        purpose: ConnectionPurpose,
+        former: ServerConnection? = nil,
+        check: RedisCommand? = nil
+    )
         throws(LockError)
     {
         self.configuration = configuration
         self.purpose = purpose
         self.former = former
+        self.check = check
         do throws(LockError) {
             password = try configuration.credentials?.secret.current()
         } catch {
@@ -46,6 +54,10 @@ struct Handshake: Sendable {
         case subscribe
         /// Finds out now, and not when a lock is handed over, that this user may not publish.
         case probe
+        /// Asks whether other servers take writes for the same keys (Active-Active).
+        case identifyRegions
+        /// Checks the server for lost locks. It follows `track`, so that no flush falls in between.
+        case check
         /// Listens to a channel of a sentinel that the client can do without.
         case listen(String)
         /// Asks for a part of a sentinel's report. It follows the subscriptions, so that no change falls in between.
@@ -62,12 +74,13 @@ struct Handshake: Sendable {
         if configuration.database != 0 { steps.append(.select) }
         if former != nil { steps.append(.endFormer) }
         switch purpose {
-        case .scripts: steps += [.identifyConnection, .track, .subscribe, .probe]
+        case .scripts: steps += [.identifyConnection, .track, .subscribe, .probe, .identifyRegions]
         case .sentinel: steps += [.subscribe] + ConnectionPurpose.optionalChannels.map(Step.listen) + questions
         case .slotMap: steps.append(.readSlots)
         case .commands, .inspection: break
         }
         if configuration.namesGroup { steps.append(.identifyGroup) }
+        if check != nil { steps.append(.check) }
         return steps
     }
 
@@ -87,6 +100,8 @@ struct Handshake: Sendable {
         case .track: RedisCommand("CLIENT", "TRACKING", "ON", "OPTIN")
         case .subscribe: RedisCommand("SUBSCRIBE", channel)
         case .probe: RedisCommand("PUBLISH", channel, "hello")
+        case .identifyRegions: RedisCommand("INFO", "crdt")
+        case .check: check ?? RedisCommand("PING")
         case .listen(let channel): RedisCommand("SUBSCRIBE", channel)
         case .askSentinel(let part, let name): part.command(primaryName: name)
         case .identifyGroup: RedisCommand("INFO", "replication")
@@ -112,7 +127,7 @@ struct Handshake: Sendable {
             case (.hello, .error(let error)): throw refusal(of: error)
             case (.hello, _):
                 profile = ServerProfile(hello: reply)
-                try check(profile)
+                try validate(profile)
             // The former connection may still have a request on its way, which would hold a lock up for a lease.
             case (.endFormer, .error(let error)) where error.isTransient:
                 throw error.lockError(store: configuration.label, doing: "\(step)")
@@ -121,6 +136,9 @@ struct Handshake: Sendable {
             case (.identifyConnection, _): profile.connection = reply.text.flatMap { ServerConnection(info: $0) }
             case (.askSentinel, _): profile.sentinelReplies.append(reply)
             case (.track, .error), (.listen, _): break
+            case (.identifyRegions, _): try refuseActiveActive(reply)
+            // Releases and renewals must work although the check fails.
+            case (.check, _): profile.check = reply
             // A full Redis 8.8 refuses subscriptions, and still has to take releases and renewals.
             case (.subscribe, .error(let error)) where error.code == "OOM": profile.lacksSubscription = true
             case (.probe, .error(let error)) where error.code == "OOM": break
@@ -142,7 +160,14 @@ struct Handshake: Sendable {
         purpose == .sentinel ? "+subscribe &+switch-master" : "+subscribe +publish &\(configuration.keyPrefix)dlock:*"
     }
 
-    private func check(_ profile: ServerProfile) throws(LockError) {
+    private func refuseActiveActive(_ info: RESPValue) throws(LockError) {
+        guard ServerFacts(info: info).isActiveActive else { return }
+        let feature =
+            "locks: it is Active-Active, so each region would grant the same lock; use a database with one primary"
+        throw .unsupported(store: configuration.label, feature: feature)
+    }
+
+    private func validate(_ profile: ServerProfile) throws(LockError) {
         let mode = purpose.mode(in: configuration.topology)
         if let reason = profile.objection(expecting: mode) {
             throw .unsupported(store: configuration.label, feature: "this server: \(reason)")

@@ -102,12 +102,6 @@ extension RESPError {
                 store: store,
                 reason: "it is in protected mode, and refuses other machines; give its default user a password"
             )
-        case "NOUPTIME":
-            .unsupported(
-                store: store,
-                feature:
-                    "restart-grace, since scripts cannot read its uptime; give the user +info, or remove the option"
-            )
         case "MOVED", "ASK":
             .unsupported(
                 store: store,

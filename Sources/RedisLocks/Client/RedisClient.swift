@@ -15,6 +15,10 @@ final class RedisClient: Sendable {
         var onPush: @Sendable ([RESPValue]) -> Void = { _ in }
         /// A connection has been opened, perhaps again. What is known of the server's state may be out of date.
         var onConnect: @Sendable (ServerProfile) -> Void = { _ in }
+        /// A connection that was opened has ended. Gets the time at which the server last sent something.
+        var onEnd: @Sendable (_ lastArrival: LeaseClock.Instant) -> Void = { _ in }
+        /// A further command for each handshake, whose reply is ``ServerProfile/check``.
+        var check: @Sendable () -> RedisCommand? = { nil }
         /// No server accepts this client: all waits end.
         var onDenied: @Sendable (LockError) -> Void = { _ in }
         /// The other hosts of the URL have been compared with the server of the last connection, perhaps after

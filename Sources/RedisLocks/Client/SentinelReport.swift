@@ -6,6 +6,8 @@ struct SentinelReport: Hashable, Sendable {
     var id: String
     /// The primary; `nil` if the sentinel watches none of that name, or names an address that cannot be used.
     var primary: HostAddress?
+    /// Increases with each failover; `nil` if the user may not ask.
+    var epoch: Int64?
     /// The other sentinels that watch the primary, by their identifiers.
     var peers: [String: HostAddress] = [:]
     /// Whether the sentinel distrusts its own clock (TILT). It may have stood still, and missed a failover.
@@ -37,7 +39,7 @@ extension SentinelReport {
 
     /// The parts of a report, in the order of their replies.
     enum Part: CaseIterable {
-        case primary, id, peers, tilt
+        case primary, id, peers, tilt, epoch
 
         func command(primaryName name: String) -> RedisCommand {
             switch self {
@@ -45,6 +47,7 @@ extension SentinelReport {
             case .id: RedisCommand("SENTINEL", "MYID")
             case .peers: RedisCommand("SENTINEL", "SENTINELS", name)
             case .tilt: RedisCommand("INFO", "sentinel")
+            case .epoch: RedisCommand("SENTINEL", "MASTER", name)
             }
         }
     }
@@ -54,13 +57,14 @@ extension SentinelReport {
         Part.allCases.map { $0.command(primaryName: name) }
     }
 
-    /// Reads the replies to ``commands(primaryName:)``. A user may lack the rights to `MYID` and `INFO`.
+    /// Reads the replies to ``commands(primaryName:)``. A user may lack the rights to `MYID`, `MASTER` and `INFO`.
     ///
     /// - Throws: The refusal of the sentinel.
     init(_ replies: [RESPValue], _ rule: AnnouncementRule = AnnouncementRule()) throws(RESPError) {
         let named = try Self.primary(in: replies.first ?? .null)
-        guard replies.count == 4 else { throw Self.malformed }
+        guard replies.count == Part.allCases.count else { throw Self.malformed }
         self.init(id: replies[1].text ?? "", isTilted: replies[3].text?.contains("sentinel_tilt:1") ?? false)
+        epoch = replies[4]["config-epoch"]?.number
         if let named {
             if rule.accepts(named) { primary = named } else { refusedPrimary = named }
             try readPeers(replies[2], rule)

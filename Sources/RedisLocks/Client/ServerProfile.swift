@@ -25,6 +25,10 @@ struct ServerProfile: Hashable, Sendable {
     var slots = RESPValue.null
     /// The replies that make a ``SentinelReport``, if that was asked.
     var sentinelReplies: [RESPValue] = []
+    /// The reply to the check for lost locks, if that was sent.
+    var check: RESPValue?
+    /// Whether the server sees this client's own address and port, so that no tunnel or proxy is in between.
+    var isDirect = false
     /// How long the greeting took.
     var roundTrip = Duration.zero
     /// The name that was connected to.

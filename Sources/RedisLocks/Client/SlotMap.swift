@@ -12,6 +12,8 @@ struct SlotMap: Hashable, Sendable {
     private(set) var runs: [Run] = []
     /// All nodes that the answer has named, replicas too.
     private(set) var nodes: [HostAddress] = []
+    /// The identifiers of the primaries, which are the same under each of their addresses.
+    private var primaryIDs: [HostAddress: String] = [:]
     /// Whether a primary has announced no address that can be used.
     private(set) var hasUnknownEndpoint = false
 
@@ -25,15 +27,13 @@ struct SlotMap: Hashable, Sendable {
     init(_ reply: RESPValue, from host: String, _ rule: AnnouncementRule = AnnouncementRule()) {
         var (found, seen): ([Run], Set<HostAddress>) = ([], [])
         for entry in reply.elements?.compactMap(\.elements) ?? [] where entry.count >= 3 {
-            let members = entry.dropFirst(2).map { node -> HostAddress? in
-                guard let fields = node.elements, fields.count >= 2 else { return nil }
-                return rule.node(fields[0].text ?? "", port: fields[1].number, from: host)
-            }
+            let members = Self.members(of: entry, from: host, rule)
             if members[0] == nil { hasUnknownEndpoint = true }
             nodes += members.compactMap(\.self).filter { seen.insert($0).inserted }
             guard let first = entry[0].number, let last = entry[1].number, let primary = members[0],
                 0 <= first, first <= last, last < HashSlot.all.upperBound
             else { continue }
+            primaryIDs[primary] = entry[2].elements?.dropFirst(2).first?.text
             found.append(Run(slots: Int(first)..<Int(last) + 1, primary: primary))
         }
         for run in found.sorted(by: { $0.slots.lowerBound < $1.slots.lowerBound }) { append(run) }
@@ -46,6 +46,27 @@ struct SlotMap: Hashable, Sendable {
     var firstSlots: [(slot: Int, primary: HostAddress)] {
         var seen: Set<HostAddress> = []
         return runs.filter { seen.insert($0.primary).inserted }.map { ($0.slots.lowerBound, $0.primary) }
+    }
+
+    var primaries: [HostAddress] { firstSlots.map(\.primary) }
+
+    /// Whether a primary of another map is one here too, perhaps under another address.
+    func hasPrimary(_ node: HostAddress, of other: SlotMap) -> Bool {
+        guard let id = other.primaryIDs[node], !id.isEmpty else { return runs.contains { $0.primary == node } }
+        return primaryIDs.values.contains(id)
+    }
+
+    /// The slot for the mark of a primary, or one of its next choices; `nil` if it has no slot.
+    ///
+    /// A mark in another slot can cost a pause. Resharding moves slots in order, so the lowest one would change with
+    /// each step. The choice is therefore the slot whose number ends with the most binary ones.
+    static func markSlot(skipping count: Int, among isOwn: (Int) -> Bool) -> Int? {
+        var choices: [Int] = []
+        for ones in (0...HashSlot.all.count.trailingZeroBitCount).reversed() where choices.count <= count {
+            let slots = stride(from: 1 << ones - 1, to: HashSlot.all.count, by: 2 << ones)
+            choices += slots.filter(isOwn)
+        }
+        return choices.isEmpty ? nil : choices[count % choices.count]
     }
 
     /// Gives one slot to a primary.
@@ -86,6 +107,26 @@ struct SlotMap: Hashable, Sendable {
             return runs.append(run)
         }
         runs[runs.count - 1] = Run(slots: last.slots.lowerBound..<run.slots.upperBound, primary: run.primary)
+    }
+}
+
+extension SlotMap {
+    /// Reads the reply to `CLUSTER SLOTS` for the nodes of one slot: its primary, and then the replicas that have not
+    /// failed. A node without an address that can be used is `nil`.
+    static func shard(of slot: Int, in reply: RESPValue, from host: String, _ rule: AnnouncementRule) -> [HostAddress?]
+    {
+        let entry = reply.elements?.compactMap(\.elements).first { entry in
+            guard entry.count >= 3, let first = entry[0].number, let last = entry[1].number else { return false }
+            return first <= slot && slot <= last
+        }
+        return members(of: entry ?? [], from: host, rule)
+    }
+
+    private static func members(of entry: [RESPValue], from host: String, _ rule: AnnouncementRule) -> [HostAddress?] {
+        entry.dropFirst(2).map { node in
+            guard let fields = node.elements, fields.count >= 2 else { return nil }
+            return rule.node(fields[0].text ?? "", port: fields[1].number, from: host)
+        }
     }
 }
 

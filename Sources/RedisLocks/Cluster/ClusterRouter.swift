@@ -17,6 +17,8 @@ final class ClusterRouter: SlotRouter {
         var shortcuts: [RouteTarget?] = []
         /// The last connection to each node. A request may still be under way there when its client is replaced.
         var connections: [HostAddress: ServerConnection] = [:]
+        /// When each primary was found to have replaced another one.
+        var takeovers: [HostAddress: LeaseClock.Instant] = [:]
         /// The client for the first map, to the addresses of the URL. It stays until it has checked that these belong
         /// to one cluster.
         var seed: RedisClient?
@@ -35,6 +37,7 @@ final class ClusterRouter: SlotRouter {
     private let configuration: RedisConfiguration
     private let purpose: ConnectionPurpose
     private let events: RouterEvents
+    private let grace: RestartGuard.Settings?
     private let timers: Timers
     private let state = Mutex(State())
 
@@ -43,8 +46,10 @@ final class ClusterRouter: SlotRouter {
         _ configuration: RedisConfiguration,
         _ purpose: ConnectionPurpose,
         _ platform: ClientPlatform,
-        _ events: RouterEvents
+        _ events: RouterEvents,
+        grace: RestartGuard.Settings? = nil
     ) {
+        self.grace = grace
         self.configuration = configuration
         self.purpose = purpose
         self.platform = platform
@@ -62,6 +67,13 @@ final class ClusterRouter: SlotRouter {
     var hasBeenConnected: Bool { state.withLock { $0.hasBeenConnected } }
 
     var isClosed: Bool { state.withLock { $0.isClosed } }
+
+    /// The present slot map; `nil` before the first one.
+    var map: SlotMap? { state.withLock { $0.map } }
+
+    func takeover(by node: HostAddress) -> LeaseClock.Instant? { state.withLock { $0.takeovers[node] } }
+
+    func isConnected(to node: HostAddress) -> Bool { state.withLock { $0.targets[node]?.client }?.isConnected == true }
 
     func target(for slot: Int) -> RouteTarget? {
         state.withLock { state in
@@ -145,9 +157,13 @@ final class ClusterRouter: SlotRouter {
             if !state.isClosed { change(&state.map) }
             guard let new = state.map else { return nil }
             state.shortcuts = Array(repeating: nil, count: new.runs.count)
-            let primaries = Set(new.firstSlots.map(\.primary))
+            let primaries = Set(new.primaries)
             let losers = old?.primaries(withSlotsMissingIn: new) ?? []
             let gainers = old.map(new.primaries(withSlotsMissingIn:)) ?? []
+            // The first slot that is resharded to a new node looks like a failover too.
+            let newcomers = gainers.subtracting(old?.primaries ?? [])
+            state.takeovers = state.takeovers.filter { primaries.contains($0.key) }
+            for node in newcomers { state.takeovers[node] = platform.clock.now }
             var unneeded: [RedisClient] = []
             for target in Self.inOrder(state.targets) {
                 guard let node = target.node else { continue }
@@ -155,7 +171,12 @@ final class ClusterRouter: SlotRouter {
                     unneeded.append(target.client)
                     state.targets[node] = nil
                 } else if gainers.contains(node) {
-                    state.targets[node] = RouteTarget(client: target.client, node: node, salt: platform.random.next())
+                    state.targets[node] = RouteTarget(
+                        client: target.client,
+                        target.restartGuard,
+                        node: node,
+                        salt: platform.random.next()
+                    )
                 }
             }
             return (losers.isEmpty && gainers.isEmpty ? nil : old, new, unneeded)
@@ -207,7 +228,7 @@ extension ClusterRouter {
     }
 
     /// Waits for the first map, as for the first connection to a server.
-    private func awaitMap(_ wait: ConnectionWait) async throws {
+    func awaitMap(_ wait: ConnectionWait) async throws {
         let seed = try state.withLock { state throws(LockError) -> RedisClient? in
             guard !state.isClosed else { throw .closed(store: configuration.label) }
             guard state.map == nil else { return nil }
@@ -249,6 +270,13 @@ extension ClusterRouter {
         for client in unneeded { client.close() }
     }
 
+    private func mark(of node: HostAddress, skipping count: Int) -> KeyBytes? {
+        guard let map, let slot = SlotMap.markSlot(skipping: count, among: { map.primary(of: $0) == node }) else {
+            return nil
+        }
+        return LockKeys.serverMark(prefix: configuration.keyPrefix, slot: slot)
+    }
+
     /// The client of a node, which begins to connect when it is made.
     private func target(at node: HostAddress, _ state: inout State) -> RouteTarget? {
         guard !state.isClosed, state.targets[node] == nil else { return state.targets[node] }
@@ -263,6 +291,7 @@ extension ClusterRouter {
             onConnect(profile)
         }
         handlers.silenceHandler = (Self.silenceTime, { [weak watch] in watch?.scheduleCheck(suspect: node) })
+        let restartGuard = grace.map { RestartGuard($0) { [weak self] in self?.mark(of: node, skipping: $0) } }
         let client = RedisClient(
             configuration,
             to: [.host(node)],
@@ -270,13 +299,13 @@ extension ClusterRouter {
             on: platform,
             after: state.connections[node],
             followsLogin: true,
-            handlers: handlers
+            handlers: restartGuard?.handlers(besides: handlers) ?? handlers
         )
         client.start()
         timers.schedule(at: platform.clock.now.advanced(by: Self.silenceTime)) { [weak self] in
             if self?.unconnected.contains(node) == true { self?.watch.scheduleCheck(suspect: node) }
         }
-        state.targets[node] = RouteTarget(client: client, node: node, salt: platform.random.next())
+        state.targets[node] = RouteTarget(client: client, restartGuard, node: node, salt: platform.random.next())
         return state.targets[node]
     }
 }

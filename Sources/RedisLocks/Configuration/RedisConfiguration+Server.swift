@@ -46,6 +46,7 @@ extension RedisConfiguration: ServerConfiguration {
             ),
             .duration("replica-timeout", \.replicaTimeout, "the timeout for that confirmation; less than timeout"),
             restartGraceOption,
+            durabilityOption,
             .text(
                 "client-name",
                 \.clientName,

@@ -37,12 +37,18 @@ public struct RedisConfiguration: Hashable, Sendable {
     public var requiredReplicas = 0
     /// The timeout for that acknowledgement; less than ``requestTimeout``.
     public var replicaTimeout: Duration = .seconds(1)
-    /// For how long a server that may have lost locks grants none, so that their holders have stopped; `nil` if it
-    /// grants them at once.
+    /// For how long a server that may have lost locks grants none, so that their holders have stopped; 30 s by default.
+    /// A holder relies on its lease for at most this long without a renewal. All clients need the same value.
     ///
-    /// It is also the longest lease. All clients of these locks need the same value. The first use waits this long,
-    /// too. The Redis user needs `+info`.
-    public var restartGrace: Duration?
+    /// `nil` turns the pause off: a restart, a failover or an eviction can then give two holders.
+    public var restartGrace: Duration? = RedisConfiguration.defaultRestartGrace {
+        didSet { hasExplicitGrace = true }
+    }
+    /// A grace that the user has set also applies to a new server on this machine.
+    private(set) var hasExplicitGrace = false
+    /// Whether job marks, sequence numbers and detached leases must be on the replicas and on disk before they count.
+    /// A server that cannot keep them then refuses them. If `false`, a crash or a failover can repeat a job.
+    public var isDurable = true
     /// The memory limits.
     public var limits = RedisLimits()
 
@@ -73,7 +79,6 @@ public struct RedisConfiguration: Hashable, Sendable {
         try validateSocket()
         try validateOptions()
         try validateTopology()
-        try validateRestartMarks()
         try limits.validate()
         guard requiredReplicas == 0 || replicaTimeout < requestTimeout else {
             throw .invalid(
@@ -96,17 +101,6 @@ public struct RedisConfiguration: Hashable, Sendable {
             )
         }
         try Self.aboutSentinels { () throws(LockError) in try forSentinels?.validateOptions() }
-    }
-
-    /// The marks choose their slots by a hash tag behind the prefix.
-    private func validateRestartMarks() throws(LockError) {
-        guard restartGrace != nil, topology == .cluster else { return }
-        let rest = keyPrefix.utf8.drop { $0 != UInt8(ascii: "{") }
-        let close = UInt8(ascii: "}")
-        let hasTag = rest.contains(close) && rest.dropFirst().first != close
-        guard rest.isEmpty || hasTag else {
-            throw .invalid("with restart-grace in a cluster, a { in the prefix must begin a hash tag, such as {app}:")
-        }
     }
 
     private func validateSocket() throws(LockError) {

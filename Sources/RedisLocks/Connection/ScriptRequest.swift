@@ -22,13 +22,11 @@ extension ScriptRequest {
     func inspect(_ reply: RESPValue, sent: LeaseClock.Instant) {}
 }
 
-/// The last key and arguments of a call. It has them once, however many requests it serves.
+/// The last arguments of a call. It has them once, however many requests it serves.
 struct ScriptTrailer: Sendable {
-    var key: [UInt8]?
-    var arguments: [String] = []
+    let arguments: [String]
 
     func write(to call: inout ScriptCall) {
-        key?.withUnsafeBytes { call.keys.append($0) }
         for argument in arguments { call.arguments.append(argument) }
     }
 }

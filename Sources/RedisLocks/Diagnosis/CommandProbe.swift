@@ -37,31 +37,30 @@ struct CommandProbe {
         channel = "\(configuration.keyPrefix)dlock:doctor"
     }
 
-    /// The findings, and whether the URL option `replicas=`, which waits for replicas to confirm writes, can work. A
-    /// replica runs no script that writes, so it is only asked directly.
-    func run(_ server: ServerProbe, isPrimary: Bool) async throws -> (findings: [Finding], canWait: Bool) {
+    /// A replica runs no script that writes, so it is only asked directly.
+    func run(_ server: ServerProbe, isPrimary: Bool, hasReplicas: Bool) async throws -> [Finding] {
         let scripting = isPrimary ? try await refusal(in: server.ask([script("")])[0]) : nil
         let usesScripts = isPrimary && scripting == nil
         let harmless = NeededCommand.harmless(
             lock: lock,
             fence: fence,
             channel: channel,
-            isCluster: configuration.topology == .cluster
+            isCluster: configuration.topology == .cluster,
+            waiting: configuration.requiredReplicas > 0 ? .confirmation : .durability
         )
         var lacks = try await lacking(among: harmless, server, usesScripts: usesScripts)
         // Commands that make a key are tried only if that key can be deleted again.
         if !lacks.contains(where: { $0.command.right == "del" }) {
             lacks += try await lacking(among: NeededCommand.writing(fence: fence), server, usesScripts: usesScripts)
         }
-        let canWait = !lacks.contains { $0.command.cost == .confirmation }
-        if configuration.requiredReplicas == 0 { lacks.removeAll { $0.command.cost == .confirmation } }
+        if !configuration.isDurable || !hasReplicas { lacks.removeAll { $0.command.cost == .durability } }
         var findings = rights(lacks)
         if usesScripts { findings += scripts(lacks) }
         if let scripting, scripting.code != "NOPERM" {
             let remedy = "Enable Lua scripts in the server, or use another one."
             findings.append(Self.scripts.unfit("the server runs no script: \(Self.quote(scripting))", remedy: remedy))
         }
-        return (findings, canWait)
+        return findings
     }
 
     private func lacking(among commands: [NeededCommand], _ server: ServerProbe, usesScripts: Bool) async throws

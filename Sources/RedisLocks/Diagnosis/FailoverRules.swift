@@ -14,25 +14,18 @@ struct FailoverRules {
 
     private static let replicas = Check(
         "replicas",
-        why:
-            "After a failover, only locks that the replica had to confirm are sure to survive. The new primary needs a replica too."
-    )
-    private static let minReplicas = Check(
-        "min-replicas",
-        why: "A partitioned primary continues to grant locks beside its successor, unless it requires a replica."
+        why: "A replica takes over when the primary dies. With replicas=N in the URL, N must confirm each lock."
     )
 
     let primary: ServerFacts
     let configuration: RedisConfiguration
-    /// Whether the user may send `WAIT`.
-    let canWait: Bool
 
     /// The findings about the primary.
-    var findings: [Finding] { [replicas, minReplicas(in: primary), votes, promotion(of: primary)].compactMap(\.self) }
+    var findings: [Finding] { [replicas, votes, promotion(of: primary)].compactMap(\.self) }
 
     /// The findings about a replica, as the primary that it may become.
     func findings(about replica: ServerFacts) -> [Finding] {
-        [minReplicas(in: replica), promotion(of: replica)].compactMap(\.self)
+        [promotion(of: replica)].compactMap(\.self)
     }
 
     /// Whether one of the replicas may take over; `nil` where neither sentinels nor a cluster choose one.
@@ -60,52 +53,18 @@ struct FailoverRules {
         guard let count = primary.replicaCount else { return Self.replicas.withoutInfo }
         let required = configuration.requiredReplicas
         guard required > 0 else {
-            if count > 0 {
-                let found = "the primary has \(count), and none has to confirm a lock"
-                return Self.replicas.warning(found, remedy: confirming(count))
-            }
+            if count > 0 { return Self.replicas.ok("the primary has \(count)") }
             return configuration.topology == .server
                 ? Self.replicas.ok("none: locks pause while the server is down")
-                : Self.replicas.warning("none: no server can take over", remedy: confirming(count))
+                : Self.replicas.warning("none: no server can take over", remedy: "Give the primary a replica.")
         }
         if count > required { return Self.replicas.ok("\(required) of \(count) have to confirm each lock") }
         let found = "the primary has \(count), and the URL requires \(required)"
-        let fewer = count > 1 ? "write replicas=\(count - 1) into the URL" : "remove replicas= and check fencing tokens"
+        let fewer = count > 1 ? "write replicas=\(count - 1) into the URL" : "remove replicas="
         let remedy = "Give the primary \(required + 1) replicas, or \(fewer)."
         return count < required
             ? Self.replicas.unfit(found, remedy: remedy)
             : Self.replicas.warning("\(found): no lock is granted after any of these servers dies", remedy: remedy)
-    }
-
-    /// How to come to `replicas=1` that still works after a failover.
-    private func confirming(_ count: Int) -> String {
-        let step = count < 2 ? "Give the primary 2 replicas, then add" : "Add"
-        let wait =
-            canWait ? "" : " That needs WAIT, which is refused: give the user +wait, or check fencing tokens instead."
-        return "\(step) replicas=1 to the URL.\(wait)"
-    }
-
-    /// Its absence matters only with sentinels: a server alone has no successor, and a node of a cluster stops by
-    /// itself.
-    private func minReplicas(in server: ServerFacts) -> Finding? {
-        let needed = server.number("min-replicas-to-write") ?? (server["min_slaves_good_slaves"] == nil ? 0 : 1)
-        if needed > 0 {
-            guard let count = primary.replicaCount, needed >= count else {
-                return Self.minReplicas.ok("the primary accepts no writes without replicas")
-            }
-            let left = max(0, count - 1)
-            return Self.minReplicas.warning(
-                "writes need \(needed) of the replicas, and a failover leaves \(left)",
-                remedy: "Give the primary more replicas, or set min-replicas-to-write \(left) in all servers."
-            )
-        }
-        guard configuration.topology.sentinels != nil else { return nil }
-        if configuration.requiredReplicas > 0 { return Self.minReplicas.ok("not needed with replicas= in the URL") }
-        guard let count = primary.replicaCount else { return Self.minReplicas.withoutInfo }
-        return Self.minReplicas.warning(
-            "as a primary it accepts writes without a replica",
-            remedy: confirming(count) + (count < 2 ? "" : " Or set min-replicas-to-write 1 in all servers.")
-        )
     }
 
     /// A replica of a cluster needs the votes of more than half of the primaries, the dead one counted.

@@ -51,7 +51,8 @@ struct KeySurvey {
             let isOwn = !prefix.isEmpty && key.bytes.starts(with: prefix.utf8)
             if let library, !isOwn { others.insert("\(library.prefix)… (\(library.name))") }
             let companion = LockKeys.companion(key)?.kind
-            if isOwn || library != nil || companion != nil { locks.append(key) }
+            // The server's mark has no expiry, and neither have notes on a server that can evict.
+            if companion != .note, isOwn || library != nil || companion != nil { locks.append(key) }
             if companion == nil { foreignKeys += 1 }
             if companion == .fence { foreignKeys -= 1 }
         }

@@ -2,8 +2,6 @@ import DistributedLocks
 
 /// Judges for `dlock doctor` whether a lease, the time for which Redis keeps a lock without a renewal, is long enough
 /// to outlast a retry and a failover. It is a value without I/O.
-///
-/// A lease must also be no longer than the restart grace: the time for which a restarted server grants no lock.
 struct LeaseRules {
     private static let lease = Finding.Check(
         "lease",
@@ -26,13 +24,6 @@ struct LeaseRules {
 
     /// Whether the lease fits the time limits of the client.
     func length(within lifetime: StoreCapabilities.Lifetime) -> Finding {
-        if let grace = configuration.restartGrace, ttl > grace {
-            return Finding.Check(Self.lease.name, why: "Its holder could still work when the restart grace ends.")
-                .unfit(
-                    "\(ttl.shortText) is longer than restart-grace",
-                    remedy: "Use a lease (--ttl) of at most \(grace.shortText), or raise restart-grace for all clients."
-                )
-        }
         if case .expiring(let possible) = lifetime, !possible.contains(ttl) {
             let range = "\(possible.lowerBound.shortText) to \(possible.upperBound.shortText)"
             return Self.lease.unfit("\(ttl.shortText) is refused", remedy: "Use a lease (--ttl) from \(range).")
@@ -69,13 +60,14 @@ struct LeaseRules {
         }
         let silence = Duration.milliseconds(milliseconds)
         let (needed, found) = ((silence + Self.election) * 3 / 2, "it begins after \(silence.shortText) (\(setting))")
-        guard ttl < needed else { return Self.failover.ok("\(found), and the lease outlasts it") }
+        let reliance = configuration.capabilities.reliance(on: ttl)
+        guard reliance < needed else { return Self.failover.ok("\(found), and the lease outlasts it") }
         var longerLease = "Use a lease (--ttl) of \(Self.roundedUp(needed)) or more"
         if let grace = configuration.restartGrace, needed > grace {
             longerLease += " and as long a restart-grace for all clients"
         }
         return Self.failover.warning(
-            "\(found), and the lease is \(ttl.shortText)",
+            "\(found), and \(reliance < ttl ? "restart-grace" : "the lease") is \(reliance.shortText)",
             remedy: "\(longerLease), or lower \(setting)."
         )
     }

@@ -5,6 +5,7 @@ struct NeededCommand {
         case locks = "locks do not work"
         case waiting = "no claim can wait"
         case confirmation = "replicas= does not work"
+        case durability = "jobs, sequences and detached leases cannot wait for replicas"
         case messages = "hand-overs are slower"
         case deadWaiters = "a waiter that has died can block the queue"
         case lateRequests = "a late request can block a lock for one lease"
@@ -41,8 +42,8 @@ struct NeededCommand {
         self.cost = cost
     }
 
-    /// The commands that can be tried without making a key.
-    static func harmless(lock: String, fence: String, channel: String, isCluster: Bool) -> [Self] {
+    /// The commands that can be tried without making a key. `waiting` is the cost of a missing `WAIT`.
+    static func harmless(lock: String, fence: String, channel: String, isCluster: Bool, waiting: Cost) -> [Self] {
         let (key, field) = ("KEYS[1]", "KEYS[1], 'x'")
         var all: [Self] = [
             Self("DEL", lock, fence, call: key), Self("EVALSHA", "0", "1", lock), Self("EVAL", "return 1", "1", lock),
@@ -65,7 +66,7 @@ struct NeededCommand {
             Self("ZSCORE", fence, "x", call: field), Self("ZCARD", fence, call: key),
         ]
         all += [
-            Self("SUBSCRIBE", channel, cost: .waiting), Self("WAIT", "x", "x", cost: .confirmation),
+            Self("SUBSCRIBE", channel, cost: .waiting), Self("WAIT", "x", "x", cost: waiting),
             Self("PUBLISH", channel, "hello", call: "ARGV[1], 'hello'", cost: .messages),
             Self("PUBSUB", sub: "NUMSUB", call: "ARGV[1]", cost: .deadWaiters), Self("SCAN", "x", cost: .listing),
         ]

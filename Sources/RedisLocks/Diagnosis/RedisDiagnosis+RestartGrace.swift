@@ -7,22 +7,30 @@ extension RedisDiagnosis {
         why: "A server that may have lost locks must grant none until their holders have stopped."
     )
 
-    /// Tries the guard on the primary of a lock. That starts the grace if its mark is missing.
-    func restartGrace(beside keys: LockKeys, _ store: RedisStore) async throws -> [Finding] {
-        guard let restartGuard = store.calls.restartGuard else { return [] }
-        let remaining: Duration
+    /// Checks the primary of a lock as each client does. That writes its mark, and so starts a pause that is due.
+    func restartGrace(beside keys: LockKeys, _ store: RedisStore) async throws -> Finding {
+        let restartGuard: RestartGuard?
         do {
-            remaining = try await store.calls.run(MarkRequest(keys: keys, slot: keys.slot)).value.remaining
-            // Shards behind one address refuse the mark only beside the keys of a lock.
-            _ = try await store.calls.run(ReleaseRequest(owner: OwnerID(from: platform.random), keys: keys))
+            restartGuard = try await store.calls.settledGuard(of: keys.slot, until: store.calls.standardDeadline)
         } catch let error as RESPError {
-            let found = "\(store.translate(error, in: nil))"
-            return [Self.restartGrace.unfit(found, remedy: "Fix what the error names.")]
+            return Self.restartGrace.unfit("\(store.translate(error, in: nil))", remedy: "Fix what the error names.")
         }
-        guard remaining > .zero else { return [Self.restartGrace.ok("the server shows its uptime, and has the mark")] }
-        await restartGuard.markAllSlots(beside: keys, store.calls)
-        let causes = "it has just started, it had no mark, or its clock was set back"
-        let found = "the server grants no lock for \(remaining.shortText): \(causes)"
-        return [Self.restartGrace.warning(found, remedy: "Wait for that long.")]
+        guard let restartGuard else {
+            return Self.restartGrace.warning(
+                "off: a restart, a failover or an eviction can give two holders",
+                remedy: "Remove restart-grace=off from the URL, unless this is a test."
+            )
+        }
+        // A request does not even fail in such a short pause.
+        if let pause = restartGuard.pause, pause.remaining >= configuration.requestTimeout {
+            return Self.restartGrace.warning(pause.reason, remedy: "Wait for that long.")
+        }
+        guard restartGuard.answer?.hidesRun == false else {
+            return Self.restartGrace.unseen(
+                "INFO does not show restarts, so only the loss of the server's mark starts a pause",
+                remedy: "Give the user +info. If a service hides it, check fencing tokens."
+            )
+        }
+        return Self.restartGrace.ok("the server shows its restarts and failovers")
     }
 }

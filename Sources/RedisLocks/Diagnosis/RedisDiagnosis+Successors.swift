@@ -20,10 +20,9 @@ extension RedisDiagnosis {
             }
         }
         guard case .host(let asked) = primary.name else { return [] }
-        let entries = try await primary.ask([RedisCommand("CLUSTER", "SLOTS")])[0].elements ?? []
-        // Each entry is one range of slots, with its primary first and then its replicas.
-        let maps = entries.map { SlotMap(.array([$0]), from: asked.host, primary.announcements) }
-        return maps.first { $0.primary(of: slot) != nil }?.nodes.dropFirst().map(ServerName.host) ?? []
+        let reply = try await primary.ask([RedisCommand("CLUSTER", "SLOTS")])[0]
+        let shard = SlotMap.shard(of: slot, in: reply, from: asked.host, primary.announcements)
+        return shard.dropFirst().compactMap { $0.map(ServerName.host) }
     }
 
     /// Examines servers as the primaries that they may become.
@@ -44,7 +43,11 @@ extension RedisDiagnosis {
                 try await withProbe(server, configuration, for: .inspection, on: platform) { replica in
                     let facts = try await replica.facts()
                     allFacts.append(facts)
-                    var own = try await CommandProbe(configuration, keys).run(replica, isPrimary: false).findings
+                    var own = try await CommandProbe(configuration, keys).run(
+                        replica,
+                        isPrimary: false,
+                        hasReplicas: true
+                    )
                     own += ServerRules(facts, configuration, ttl: checkup.ttl).settings + rules.findings(about: facts)
                     own = own.filter { $0.verdict != .ok && !known.contains($0) }.map(\.afterFailover)
                     findings += (own + [try await replica.clock()]).about(server.description)

@@ -85,10 +85,14 @@ struct RedisDiagnosis: Sendable {
                 isOpen: await isOpen(primary, keys),
                 remedy: "Give the locks a user of their own (ACL SETUSER), and give the default user a password."
             )
-            let commands = try await CommandProbe(configuration, keys).run(primary, isPrimary: true)
-            let failover = FailoverRules(primary: facts, configuration: configuration, canWait: commands.canWait)
-            findings += commands.findings + ServerRules(facts, configuration, ttl: checkup.ttl).findings
-            findings += try await restartGrace(beside: keys, store)
+            let commands = try await CommandProbe(configuration, keys).run(
+                primary,
+                isPrimary: true,
+                hasReplicas: facts.replicaCount ?? 0 > 0
+            )
+            let failover = FailoverRules(primary: facts, configuration: configuration)
+            findings += commands + ServerRules(facts, configuration, ttl: checkup.ttl).findings
+            findings.append(try await restartGrace(beside: keys, store))
             findings += failover.findings + [try await primary.clock()]
             let others = try await successors(of: primary, facts, slot: keys.slot, sentinels).filter {
                 $0 != primary.name
@@ -105,13 +109,13 @@ struct RedisDiagnosis: Sendable {
         } catch {
             let error = store.translate(error, in: nil)
             findings.append(.noConnection(error))
-            if "\(error)".contains("replica") { findings += await activeReplicas() }
+            if ["replica", "Active-Active"].contains(where: "\(error)".contains) { findings += await activeReplicas() }
         }
         return findings.about(server)
     }
 
-    /// Reports a server that is an active replica, as in KeyDB. The client refuses it as read-only, but the real danger
-    /// is that it takes writes, so that two servers grant the same lock.
+    /// Reports a server that is an active replica, as in KeyDB, or Active-Active. The client refuses both: two servers
+    /// would grant the same lock.
     private func activeReplicas() async -> [Finding] {
         guard configuration.topology == .server, let server = configuration.serverNames.first else { return [] }
         let facts = try? await withProbe(server, configuration, for: .inspection, on: platform) { try await $0.facts() }

@@ -7,11 +7,11 @@ struct ServerRules {
 
     private static let persistence = Check(
         "persistence",
-        why: "A server that restarts without its locks grants them again while their holders still work."
+        why: "Job marks, sequences and detached leases must survive a crash."
     )
     private static let eviction = Check(
         "eviction",
-        why: "An evicted lock is free for others before its holder knows. A full server grants no lock."
+        why: "After each eviction the server grants no lock for the restart grace. A full server grants none."
     )
     private static let primaries = Check("primaries", why: "Each server that accepts writes grants a lock on its own.")
     private static let cluster = Check("cluster", why: "The locks of a slot work only while one primary has all of it.")
@@ -35,7 +35,7 @@ struct ServerRules {
         if facts["role"] == "active-replica" {
             return Self.primaries.unfit("the server is an active replica", remedy: remedy)
         }
-        guard facts.fields.keys.contains(where: { $0.hasPrefix("crdt_") }) else { return nil }
+        guard facts.isActiveActive else { return nil }
         return Self.primaries.unfit("the database is Active-Active", remedy: remedy)
     }
 
@@ -52,26 +52,25 @@ struct ServerRules {
     }
 
     private var persistence: Finding {
-        guard let isOn = facts.number("aof_enabled") else { return Self.persistence.withoutInfo }
-        let hasGrace = configuration.restartGrace != nil
-        let option = "restart-grace=\(ttl.writtenText)"
-        guard isOn != 1 else {
-            let found = "the server keeps an append-only file"
-            let advice = "without appendfsync always, add \(option) against a power failure (no lease can be longer)"
-            return Self.persistence.ok(hasGrace ? found : "\(found); \(advice)")
-        }
-        let found =
-            "the server keeps no append-only file, so a crash loses the locks, detached leases, job marks and sequences "
-            + "since its last snapshot"
-        guard !hasGrace else {
-            return Self.persistence.ok(
-                "\(found); set appendonly yes, since restart-grace only prevents a second holder"
+        guard configuration.isDurable else {
+            return Self.persistence.warning(
+                "durability=off: a crash or a failover can repeat a job, and end a detached lease",
+                remedy: "Remove durability=off from the URL, unless you use only plain locks."
             )
         }
-        let remedy =
-            "Set appendonly yes in the primary and its replicas. "
-            + "Then add \(option) to the URL of all clients; no lease can be longer than that."
-        return Self.persistence.warning(found, remedy: remedy)
+        let plan: KeepingPlan
+        do throws(UnkeptWrite) {
+            plan = try KeepingPlan(for: .note, facts, grace: configuration.restartGrace)
+        } catch {
+            let remedy = error.remedy.prefix(1).uppercased() + error.remedy.dropFirst() + "."
+            return Self.persistence.warning("\(error.subject) are refused: \(error.cause)", remedy: remedy)
+        }
+        return switch plan.disk {
+        case .appendOnly, .syncedLater: Self.persistence.ok("the server keeps an append-only file")
+        case .snapshot: Self.persistence.ok("snapshots: each job waits for one; appendonly yes is faster")
+        case .none: Self.persistence.ok("the service offers no disk, so only its replicas keep the data")
+        case .hidden: Self.persistence.withoutInfo
+        }
     }
 
     private var eviction: Finding {
@@ -93,7 +92,10 @@ struct ServerRules {
         let evicted = facts.number("evicted_keys") ?? 0
         return evicted > 0
             ? Self.eviction.unfit("the server evicts keys (\(policy)): \(evicted) so far", remedy: remedy)
-            : Self.eviction.warning("the server evicts keys when it is full (\(policy))", remedy: remedy)
+            : Self.eviction.warning(
+                "the server evicts keys when it is full (\(policy)), so long detached leases are refused",
+                remedy: remedy
+            )
     }
 
     private var connections: Finding {

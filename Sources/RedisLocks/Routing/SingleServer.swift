@@ -6,8 +6,8 @@ final class SingleServer: SlotRouter {
     private let server: RouteTarget
     private var client: RedisClient { server.client }
 
-    init(client: RedisClient) {
-        server = RouteTarget(client: client)
+    init(client: RedisClient, _ restartGuard: RestartGuard?) {
+        server = RouteTarget(client: client, restartGuard)
     }
 
     var hasBeenConnected: Bool { client.hasBeenConnected }

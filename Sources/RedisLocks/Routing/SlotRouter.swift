@@ -29,13 +29,16 @@ protocol SlotRouter: AnyObject, Sendable {
 /// The server that a request goes to.
 final class RouteTarget: Sendable {
     let client: RedisClient
+    /// `nil` without a restart grace, and for a client that only assists another one.
+    let restartGuard: RestartGuard?
     /// The address, if the server is one of several.
     let node: HostAddress?
     /// Mixed into the nonces of the waiters that are sent there. A cluster copies each message to all nodes, some
     /// copies late; a copy from another node then does not have the right nonce.
     let salt: UInt64
 
-    init(client: RedisClient, node: HostAddress? = nil, salt: UInt64 = 0) {
+    init(client: RedisClient, _ restartGuard: RestartGuard?, node: HostAddress? = nil, salt: UInt64 = 0) {
+        self.restartGuard = restartGuard
         self.client = client
         self.node = node
         self.salt = salt

@@ -9,9 +9,8 @@ extension Blocker {
             return nil
         }
         let kind = fields.count > 2 ? fields[2].text : nil
-        var holders = kind.map { LockValue.holders(kind: $0, texts: fields[3...].compactMap(\.text)) } ?? []
+        let holders = kind.map { LockValue.holders(kind: $0, texts: fields[3...].compactMap(\.text)) } ?? []
         let isInGrace = hands == 2
-        if isInGrace { holders.append(.restartGrace(endingIn: .milliseconds(remaining))) }
         self.init(
             handsOver: hands == 1 || isInGrace,
             remaining: remaining >= 0 ? .milliseconds(remaining) : nil,

@@ -5,7 +5,7 @@ struct ForceRequest: RoutedRequest {
     let keys: LockKeys
     let condition: HolderCondition
     var script: Script { .force }
-    var options: RequestOptions { .handsOver }
+    var options: RequestOptions { [.handsOver, .awaitsCheck] }
 
     func write(to call: inout ScriptCall) {
         call.keys.append(forHandOver: keys)
@@ -27,6 +27,8 @@ enum ForceAnswer: Sendable {
     case taken(from: [Holder])
     /// Other holders than the one that was meant have the lock, and keep it.
     case spared([Holder])
+    /// The key has this type, and cannot be a lock. It stays.
+    case noLock(type: String)
 
     /// Reads a reply; `nil` if it makes no sense.
     init?(_ reply: RESPValue) {
@@ -36,6 +38,7 @@ enum ForceAnswer: Sendable {
         switch wasTaken {
         case 1: self = .taken(from: holders)
         case 0: self = .spared(holders)
+        case 2: self = .noLock(type: kind)
         default: return nil
         }
     }

@@ -23,7 +23,8 @@ struct WriteNoteRequest: RoutedRequest {
     let note: [UInt8]
     let owner: OwnerID
     let keys: LockKeys
-    let keptFor: Duration
+    /// `nil` for no expiry.
+    let keptFor: Duration?
     var script: Script { .writeNote }
     var options: RequestOptions { .repeatable }
 
@@ -32,7 +33,7 @@ struct WriteNoteRequest: RoutedRequest {
         call.keys.append(.note, of: keys)
         call.arguments.append(owner)
         call.arguments.append(note)
-        call.arguments.append(max(1, keptFor.expiryMilliseconds))
+        call.arguments.append(keptFor.map { max(1, $0.expiryMilliseconds) } ?? 0)
     }
 
     func read(_ reply: RESPValue) -> Bool? { reply.number.map { $0 == 1 } }

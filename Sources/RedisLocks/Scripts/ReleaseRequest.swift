@@ -8,7 +8,7 @@ struct ReleaseRequest: RoutedRequest {
     /// For how long the server keeps a held claim locked.
     var keptFor: Duration?
     var script: Script { .release }
-    var options: RequestOptions { .handsOver }
+    var options: RequestOptions { [.handsOver, .awaitsCheck] }
 
     func write(to call: inout ScriptCall) {
         call.keys.append(forHandOver: keys)

@@ -49,6 +49,8 @@ struct RequestOptions: OptionSet, Sendable {
     static let batchable = Self(rawValue: 8)
     /// It does not wait for a connection.
     static let immediate = Self(rawValue: 16)
+    /// It waits for the server's check for lost locks, so that it can hand a lock over.
+    static let awaitsCheck = Self(rawValue: 32)
 
     func allowRetry(after failure: RequestFailure) -> Bool {
         failure.wasNotCarriedOut || contains(.repeatable) && failure.wasCutOff

@@ -3,31 +3,30 @@ import CRedisScripts
 // The Lua scripts of the Redis store. Their texts are in the module CRedisScripts. Each `sha1` must be the digest of
 // the text with its includes expanded, because a call sends only the digest to a server that knows the script.
 //
-// A claim is one request for a lock. A note is a small text that is stored beside a lock. The restart grace is the time
-// for which a server that may have lost its locks grants none.
+// A claim is one request for a lock. A note is a small text that is stored beside a lock.
 
 extension Script {
     /// Takes the lock, or joins the queue for it.
     static let acquire = Script(
         "acquire",
         dlock_acquire_lua,
-        sha1: "19fbc54e17f23d46aea96c7de018f18b83b55aed"
+        sha1: "29f3fe3eb99e3fb71dcb3fcfbf60cc3cd88cba7b"
     )
     /// Confirms that waiters still wait.
     static let heartbeat = Script(
         "heartbeat",
         dlock_heartbeat_lua,
-        sha1: "1bec096cd05e07496ea99c51c8170cdbcf80e1cd"
+        sha1: "1250239e0eb0b75d4d6e142219765edf5d20791e"
     )
     /// Acquires free locks, and releases locks that no other claim waits for.
-    static let free = Script("free", dlock_free_lua, sha1: "11461b2c6fc018cdf9a6bb4a22784917e8a5c5a6")
+    static let free = Script("free", dlock_free_lua, sha1: "d52fbb41c6852019af7c6953b260147954ca61fa")
     /// The same for the readers, or the permits, of one lock.
-    static let share = Script("share", dlock_share_lua, sha1: "034a058a900ce0346096978546cc1e7102efe732")
+    static let share = Script("share", dlock_share_lua, sha1: "67069cf78f95cfe06ca3f6f75802c3fbba8f398b")
     /// Releases the lock, or leaves the queue.
     static let release = Script(
         "release",
         dlock_release_lua,
-        sha1: "f00154ee442e20f19b47c2a6c7afca6ee94218ac"
+        sha1: "4b08fe11b9c30d6e0c94047e512ae11828c5f446"
     )
     /// Extends leases.
     static let renew = Script("renew", dlock_renew_lua, sha1: "35738e272e220c27b358b49cc55e3733804b6c44")
@@ -36,33 +35,35 @@ extension Script {
     /// Picks the locks among any keys.
     static let sift = Script("sift", dlock_sift_lua, sha1: "64470de0bc4abe65a9a7799cc6b826be242d13c6")
     /// Takes the lock away from its holders.
-    static let force = Script("force", dlock_force_lua, sha1: "c9d55655b15fdbeaf68d5775e4f6e76909565ed3")
+    static let force = Script("force", dlock_force_lua, sha1: "082bf9eb7b8971a02385b60d687f4c927f074cf5")
     /// Reads the note beside the lock, and the time.
     static let note = Script("note", dlock_note_lua, sha1: "c21e8e050577d744e8a8992c8f8ca08e9715581a")
     /// Replaces the note beside a lock that is held.
     static let writeNote = Script(
         "write-note",
         dlock_write_note_lua,
-        sha1: "9ec1b7e035ddbf418173e9652f323ac4be1bd204"
+        sha1: "11b5605e7688d3089e5e544d6455af506290d75f"
     )
 
     /// Has a reader hold the lock as the writer, or the other way round.
     static let setMode = Script(
         "set-mode",
         dlock_set_mode_lua,
-        sha1: "74a3ef9c50a664060e20d59c87cea84f9f308a5a"
+        sha1: "979a6c88ed3d6d4860cd8bbe714ad45e6f29e33d"
     )
-    /// Starts the restart grace.
-    static let mark = Script("mark", dlock_mark_lua, sha1: "d1f6846446f3d10e6d8d6985952391cfd3a8e0cf")
+    /// Tells when the server may last have lost locks.
+    static let mark = Script("mark", dlock_mark_lua, sha1: "92d806402682a8b90757e25612183fb023734dbd")
 
     /// All of them.
     static let all = [
         acquire, heartbeat, free, share, release, renew, setMode, status, force, note, writeNote, mark, sift,
     ]
 
-    /// The scripts whose calls can end with a ``ScriptTrailer``: the key and arguments that tell of a restart grace or
-    /// a recent outage. `free` and `share` get that of an acquire in their batch.
-    static let withTrailer = [acquire, heartbeat, release, setMode, force, mark]
+    /// Whether a call can end with a ``ScriptTrailer``: the arguments that tell of a pause or a recent outage. `free`
+    /// and `share` get that of an acquire in their batch.
+    var canGrant: Bool { Self.granting.contains(self) }
+
+    private static let granting = [acquire, heartbeat, release, setMode, force]
 
     private convenience init(
         _ name: String,

@@ -11,10 +11,15 @@ extension ScriptCalls {
         for batch in commands.batches(of: min(1_000, max(1, configuration.limits.outstandingRequests / 2))) {
             let deadline = standardDeadline
             replies += try await route(to: slot, .repeatable, until: deadline) {
-                try await send(batch, $0, until: deadline)
+                try await send(batch, on: $0.connection, until: deadline)
             }
         }
         return replies
+    }
+
+    /// The same on one connection, without a retry.
+    func replies(to commands: [RedisCommand], on connection: RedisConnection) async throws -> [RESPValue] {
+        try await send(commands, on: connection, until: standardDeadline)
     }
 
     /// Waits until replicas have confirmed the writes of a connection.
@@ -39,11 +44,11 @@ extension ScriptCalls {
 
     private func send(
         _ commands: [RedisCommand],
-        _ attempt: RouteAttempt,
+        on connection: RedisConnection,
         until deadline: LeaseClock.Instant
     ) async throws -> [RESPValue] {
         let requests = commands.map { PendingRequest([$0], deadline: deadline, sent: clock.now) }
-        for request in requests { attempt.connection.send(request) }
+        for request in requests { connection.send(request) }
         var replies: [RESPValue] = []
         for request in requests {
             replies.append(try await request.reply())

@@ -23,7 +23,8 @@ final class ScriptCalls: Sendable {
     let clock: LeaseClock
     let router: any SlotRouter
     let restrictions: ServerRestrictions
-    let restartGuard: RestartGuard?
+    /// The router whose servers have the restart guards; `nil` without a restart grace.
+    let guardedRouter: (any SlotRouter)?
     let outage = RecentOutage()
     private let isClustered: Bool
 
@@ -32,13 +33,13 @@ final class ScriptCalls: Sendable {
         clock: LeaseClock,
         router: any SlotRouter,
         _ restrictions: ServerRestrictions,
-        _ restartGuard: RestartGuard?
+        guardedBy guardedRouter: (any SlotRouter)?
     ) {
         self.configuration = configuration
         self.clock = clock
         self.router = router
         self.restrictions = restrictions
-        self.restartGuard = restartGuard
+        self.guardedRouter = guardedRouter
         isClustered = configuration.topology == .cluster
     }
 
@@ -77,6 +78,8 @@ final class ScriptCalls: Sendable {
         while true {
             let deadline = limit ?? standardDeadline
             let reply = try await route(to: request.slot, options, until: deadline) { attempt in
+                // Whatever the check finds, a release has to be sent. It then hands nothing over.
+                if options.contains(.awaitsCheck) { try? await attempt.settle(until: deadline) }
                 let pending = send(request, attempt, until: deadline)
                 let value = try await pending.reply()
                 try attempt.check(value, to: request.script)
@@ -173,15 +176,16 @@ final class ScriptCalls: Sendable {
         until deadline: LeaseClock.Instant,
         onEnd: PendingRequest.Ending? = nil
     ) -> PendingRequest {
+        let now = clock.now
         let pending = PendingRequest(
             attempt.route.preface(isWatching: request.options.contains(.watching)),
             call: request,
-            trailer: trailer(of: request.script, in: attempt.route.slot),
+            trailer: trailer(of: request.script, attempt, at: now),
             isKnown: attempt.route.isKnown,
             batch: attempt.route.mayBatch ? request.batch : nil,
             salt: attempt.target.salt,
             deadline: deadline,
-            sent: clock.now,
+            sent: now,
             silenceLimit: request.silenceLimit,
             onEnd: onEnd
         )
@@ -238,15 +242,6 @@ final class ScriptCalls: Sendable {
         return route
     }
 
-    /// See grace.lua.
-    func trailer(of script: @autoclosure () -> Script, in slot: Int) -> ScriptTrailer? {
-        let isBack = outage.isRecent(on: clock)
-        guard isBack || restartGuard != nil, Script.withTrailer.contains(script()) else { return nil }
-        var trailer = restartGuard?.trailer(in: slot) ?? ScriptTrailer()
-        if isBack { trailer.arguments.append("back") }
-        return trailer
-    }
-
     /// Uncontended requests with the same key can share a call.
     func batchKey(of record: ClaimRecord) -> ScriptBatch.Key {
         guard case .exclusive = record.mode else {
@@ -266,6 +261,17 @@ struct RouteAttempt {
     let route: Route
     let target: RouteTarget
     let connection: RedisConnection
+
+    /// Waits for the server's check for lost locks, if it needs one. The node of a detour may have no slot for a mark.
+    func settle(until deadline: LeaseClock.Instant) async throws {
+        guard route.detour == nil else { return }
+        do {
+            try await target.restartGuard?.settle(on: connection, until: deadline)
+        } catch let error as RESPError where error.isReadOnly {
+            target.client.abandon(connection)
+            throw error
+        }
+    }
 
     /// Throws the error in a reply. A server that has become a replica is left: another address, or the
     /// same name a moment later, may lead to the server that can be written to.

@@ -7,7 +7,7 @@ struct SetModeRequest: RoutedRequest {
     let lease: ServerLease
     var script: Script { .setMode }
     var keys: LockKeys { lease.keys }
-    var options: RequestOptions { [.handsOver, .repeatable] }
+    var options: RequestOptions { [.handsOver, .repeatable, .awaitsCheck] }
 
     func write(to call: inout ScriptCall) {
         call.keys.append(forHandOver: keys)

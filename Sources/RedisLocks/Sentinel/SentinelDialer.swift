@@ -20,6 +20,10 @@ final class SentinelDialer: Dialer {
     private struct State {
         /// The primary that a majority has named last; `nil` before that, and after a sentinel has reported another.
         var trusted: HostAddress?
+        /// The last poll with a majority.
+        var majority: (primary: HostAddress, epoch: Int64?, sent: LeaseClock.Instant)?
+        /// When the majority has changed to that primary; `nil` for the first one.
+        var takeover: LeaseClock.Instant?
         /// The new primary of the last failover that a sentinel has reported, and the number of such reports.
         var lastSwitch: (primary: HostAddress?, count: Int) = (nil, 0)
         var links: [Int: Link] = [:]
@@ -54,6 +58,9 @@ final class SentinelDialer: Dialer {
 
     /// The open connections to the sentinels.
     var connections: [RedisConnection] { sentinels.connections }
+
+    /// The epoch of the last poll with a majority.
+    var epoch: Int64? { state.withLock { $0.majority?.epoch } }
 
     /// Ends the connections to the sentinels.
     func close() {
@@ -103,12 +110,18 @@ final class SentinelDialer: Dialer {
 
     private func findPrimary() async throws(ConnectionFailure) -> HostAddress {
         let switches = state.withLock { $0.lastSwitch.count }
-        let primary = try await sentinels.primary()
+        let sent = platform.clock.now
+        let (primary, epoch) = try await sentinels.primary()
         let isFirst = try state.withLock { state throws(ConnectionFailure) in
             // If a failover was reported during the poll, its answers may be older than that report, and count only if
             // they name the same primary.
             guard state.lastSwitch.count == switches || state.lastSwitch.primary == primary else { throw Self.replaced }
             state.trusted = primary
+            if state.majority?.primary ?? primary != primary { state.takeover = platform.clock.now }
+            // Polls can overtake each other.
+            if state.majority?.primary != primary || state.majority?.sent ?? sent <= sent {
+                state.majority = (primary, epoch, sent)
+            }
             defer { state.checks = state.checks ?? 0 }
             return state.checks == nil
         }
@@ -174,4 +187,14 @@ final class SentinelDialer: Dialer {
             link.opened.whenSuccess { $0.close() }
         }
     }
+}
+
+extension SentinelDialer: MajorityPolling {
+    func lastMajority(for server: ServerName) -> LeaseClock.Instant? {
+        state.withLock { $0.majority.flatMap { server == .host($0.primary) ? $0.sent : nil } }
+    }
+
+    func takeover(by server: ServerName) -> LeaseClock.Instant? { state.withLock { $0.takeover } }
+
+    func poll(about slot: Int) async { _ = try? await findPrimary() }
 }

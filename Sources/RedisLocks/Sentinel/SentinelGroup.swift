@@ -50,8 +50,8 @@ final class SentinelGroup: Sendable {
         state.withLock { $0.onNotification = onNotification }
     }
 
-    /// The primary on which more than half of the known sentinels agree.
-    func primary() async throws(ConnectionFailure) -> HostAddress {
+    /// The primary on which more than half of the known sentinels agree, and their epoch.
+    func primary() async throws(ConnectionFailure) -> (address: HostAddress, epoch: Int64?) {
         // The three polls together fit into the time for connecting.
         let fifth = configuration.connectTimeout / 5
         connect(to: configuration.serverNames)
@@ -65,7 +65,7 @@ final class SentinelGroup: Sendable {
             poll = await self.poll(within: fifth, also: Array(addresses.prefix(Self.maximumPeers)))
         }
         guard let primary = poll.primary else { throw poll.failure }
-        return primary
+        return (primary, poll.epoch)
     }
 
     /// Asks each sentinel whether it still names the same primary. A change goes to the receiver of ``listen(_:)``.

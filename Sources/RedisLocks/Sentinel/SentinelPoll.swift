@@ -51,6 +51,12 @@ struct SentinelPoll: Sendable {
         }
     }
 
+    /// The highest epoch of the sentinels that name the ``primary``.
+    var epoch: Int64? {
+        let primary = primary
+        return votes.filter { $0.primary == primary }.compactMap(\.epoch).max()
+    }
+
     /// Whether more than half of the known sentinels have answered.
     var hasHeardMajority: Bool { votes.count > knownCount / 2 }
 

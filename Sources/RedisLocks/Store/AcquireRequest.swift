@@ -52,7 +52,7 @@ struct AcquireRequest: RoutedRequest {
         guard answer.elements?.first?.text == "queued",
             case .queued(let blocker, let ahead, let place) = AcquireAnswer(answer)
         else { return }
-        store.calls.restartGuard?.inspect(blocker, of: keys, store.calls)
+        store.calls.restartGuard(of: slot)?.inspect(blocker)
         store.queue.admit(record, at: place, behind: blocker, ahead: ahead, sent: sent, on: store)
     }
 

@@ -34,7 +34,6 @@ final class PushRouter: Sendable {
             },
             onChange: { slots in
                 self.noteOutage(in: slots)
-                self.watch?.calls.restartGuard?.serverChanged()
                 self.received(.emptied, slots)
                 if let calls = self.watch?.calls { self.repeater?.serverChanged { slots(calls.slot(of: $0)) } }
             },

@@ -6,13 +6,21 @@ extension RedisStore: Interruptible {
     public func acquire(_ request: LockRequest) async throws -> Acquisition {
         try Task.checkCancellation()
         _ = try keys(of: request.claim.name)
-        try capabilities.leaseLimit?.check(request.ttl)
-        return try await queue.acquire(request, on: self)
+        do {
+            let acquisition = try await queue.acquire(request, on: self)
+            if case .unavailable = acquisition { try checkNoPause(of: request.claim.name) }
+            return acquisition
+        } catch let error as LockError where error.isConflict {
+            try checkNoPause(of: request.claim.name)
+            throw error
+        }
     }
 }
 
-extension RedisStore: QueueStore, GrantConfirming {
-    package var grantConfirmer: (any GrantConfirming)? { replication == nil ? nil : self }
+extension RedisStore: QueueStore {
+    package var grantConfirmer: (any GrantConfirming)? {
+        replication == nil && capabilities.restartGrace == nil ? nil : self
+    }
     package var heartbeats: any HeartbeatSending { RedisHeartbeats(calls: calls, texts: texts) }
 
     package func isConnected(for record: ClaimRecord) -> Bool { isConnected(to: calls.slot(of: record)) }
@@ -22,21 +30,37 @@ extension RedisStore: QueueStore, GrantConfirming {
     }
 
     package func connect(for record: ClaimRecord, _ wait: ConnectionWait) async throws {
+        // Sentinels are polled for each connection anyway.
+        if configuration.topology == .cluster { majority?.prepareGrant(at: nil, of: calls.slot(of: record)) }
         _ = try await calls.router.connectedTarget(for: calls.slot(of: record), wait)
     }
 
     package func ask(_ record: ClaimRecord, _ attempt: QueueAttempt, until deadline: LeaseClock.Instant) async throws
         -> QueueAnswer
     {
+        var deadline = deadline
+        if capabilities.restartGrace != nil, calls.restartGuard(of: calls.slot(of: record))?.isClear != true {
+            deadline = try await prepareToAsk(record, until: deadline)
+        }
+        if let majority {
+            let slot = calls.slot(of: record)
+            majority.prepareGrant(at: calls.restartGuard(of: slot)?.server, of: slot)
+        }
         if record.lacksNextPlace(attempt) { return .declined(queuedAt: try await nextPlace(record, until: deadline)) }
         let reply = try await calls.run(AcquireRequest(record: record, attempt: attempt, store: self), until: deadline)
         switch reply.value {
         case .notFree(let place): return .declined(queuedAt: place)
         case .admitted: return .queued
         case .decided(.granted(let token, let isUncontended)):
-            return .granted(ServerGrant(token: token, confirmed: reply.sent, isUncontended: isUncontended))
+            var grant = ServerGrant(token: token, confirmed: reply.sent, isUncontended: isUncontended)
+            grant.isChecked = !record.mayBeStored
+            return .granted(grant)
         case .decided(.busy(let blocker, let ahead)), .decided(.queued(let blocker, let ahead, _)):
-            calls.restartGuard?.inspect(blocker, of: calls.keys(of: record), calls)
+            // A pause has begun since the last check. The next attempt waits for it, or fails with its reason.
+            if blocker.isPaused {
+                calls.restartGuard(of: calls.slot(of: record))?.inspect(blocker)
+                return .declined(queuedAt: attempt.queuedAt)
+            }
             return .busy(Contention(holders: blocker.holders, ahead: ahead))
         case .decided(.withdrawn): return .withdrawn
         case .decided(.otherLimit(let limit)): return .otherLimit(limit)
@@ -50,20 +74,6 @@ extension RedisStore: QueueStore, GrantConfirming {
         return NextPlace.at(note.storeTime)
     }
 
-    /// Waits until enough replicas have the grant, at most as long as for a server that cannot be reached.
-    package func confirm(_ grant: ServerGrant, of record: ClaimRecord, since start: LeaseClock.Instant) async throws
-        -> ServerGrant?
-    {
-        let end = start.advanced(by: configuration.connectWait)
-        do {
-            let reply = try await renewed([ServerLease(record, calls)])
-            guard reply.value.allSatisfy(\.isHeld) else { return nil }
-            return ServerGrant(token: grant.token, confirmed: reply.sent, isUncontended: grant.isUncontended)
-        } catch let error as TooFewReplicas where clock.now >= end {
-            throw translate(error, of: record)
-        }
-    }
-
     package func withdraw(_ record: ClaimRecord, until deadline: LeaseClock.Instant) async throws -> Contention? {
         let request = ReleaseRequest(owner: record.owner, keys: calls.keys(of: record))
         let answer = try await calls.run(request, until: deadline).value
@@ -71,7 +81,9 @@ extension RedisStore: QueueStore, GrantConfirming {
     }
 
     package func classify(_ error: any Error, of record: ClaimRecord) -> QueueRefusal {
-        if error is TooFewReplicas { return QueueRefusal(.afterPause(warns: false), isCertain: false) }
+        if error is UnconfirmedWrite { return QueueRefusal(.afterPause(warns: false), isCertain: false) }
+        if error is MissingMajority { return QueueRefusal(.afterPause(warns: true), isCertain: false) }
+        if error is PauseRefusal { return QueueRefusal(.never, isCertain: true) }
         guard let error = error as? RESPError else {
             return QueueRefusal(error, hasBeenConnected: calls.router.hasBeenConnected)
         }

@@ -9,13 +9,12 @@ extension RedisStore {
         case RequestFailure.cancelled: return CancellationError()
         case is RequestFailure where queue.isClosed: return LockError.closed(store: label)
         case let failure as RequestFailure: translated = failure.lockError(store: label)
-        case let error as RESPError where error.isCrossSlot && configuration.restartGrace != nil:
-            let feature =
-                "restart-grace, since there are shards behind its address; use redis+cluster://, or remove the option"
-            translated = .unsupported(store: label, feature: feature)
         case let error as RESPError: translated = error.lockError(store: label, doing: "a script")
-        case let error as TooFewReplicas:
+        case let error as UnconfirmedWrite:
             translated = .storeFailed(store: label, reason: error.reason).caused(by: .unconfirmed)
+        case let error as UnkeptWrite: translated = .storeFailed(store: label, reason: error.reason)
+        case let error as PauseRefusal: translated = error.pause.error(store: label)
+        case is MissingMajority: translated = .unreachable(store: label, reason: MissingMajority.reason)
         default: return error
         }
         guard let node = slot.flatMap(calls.router.target)?.node else { return translated }

@@ -13,7 +13,12 @@ extension RedisStore {
     /// queue gets the lock when the key expires. A repeated request may shorten the time, and never extends it.
     public func release(_ claim: LockClaim, after delay: Duration) async throws -> ClaimRemoval {
         _ = try keys(of: claim.name)
-        return try await queue.release(claim, after: delay, on: self)
+        let attached = queue.holder(claim.owner).flatMap { $0.isAttached ? $0.claimant.ttl : nil }
+        let removal = try await queue.release(claim, after: delay, on: self)
+        if let attached, removal == .removed {
+            await saveRemoval(of: .detachedLease(ttl: attached), beside: claim.name)
+        }
+        return removal
     }
 
     package func sendRelease(of claim: LockClaim, keptFor kept: Duration?) async throws -> ClaimRemoval {
@@ -24,19 +29,33 @@ extension RedisStore {
         return try await translatingErrors(in: keys.slot) {
             let found = try await calls.run(ReleaseRequest(owner: claim.owner, keys: keys, keptFor: kept)).value
             if found != .nothing { repeater?.released(claim, keptUntil: kept.map(start.advanced(by:))) }
-            let rest = (kept ?? .zero) - start.duration(to: clock.now)
-            if found == .held, replication != nil, rest > .zero {
-                // Once more, for the replicas.
-                _ = try await confirmed({ $0 == .held }) {
-                    try await $0.run(ReleaseRequest(owner: claim.owner, keys: keys, keptFor: rest))
-                }
-            }
+            if found == .held, let kept { try await confirmRelease(of: claim, keys, keptFor: kept, since: start) }
             return switch found {
             case .held: .removed
             // A waiter only leaves the queue: no key is kept.
             case .queued: kept == nil ? .removed : .notFound
             case .nothing: .notFound
             }
+        }
+    }
+
+    /// Sends a deferred release once more, if the replicas or the disk must have it.
+    private func confirmRelease(
+        of claim: LockClaim,
+        _ keys: LockKeys,
+        keptFor kept: Duration,
+        since start: LeaseClock.Instant
+    )
+        async throws
+    {
+        let rest = kept - start.duration(to: clock.now)
+        guard rest > .zero else { return }
+        let request = ReleaseRequest(owner: claim.owner, keys: keys, keptFor: rest)
+        let write = DurableWrite.deferredRelease(delay: kept)
+        if configuration.mustKeep(write) {
+            _ = try await durability.keep(write, in: keys.slot, if: { $0 == .held }) { try await $0.run(request) }
+        } else if replication != nil {
+            _ = try await confirmed({ $0 == .held }) { try await $0.run(request) }
         }
     }
 
@@ -52,7 +71,8 @@ extension RedisStore {
 
     /// Forces the release of a lock, even that of another library; see `LockStore.forceRelease`.
     ///
-    /// Another program's lock has neither an owner nor a token, and is only released without a condition.
+    /// Another program's lock has neither an owner nor a token, and is only released without a condition. A key
+    /// that cannot be a lock, such as one without an expiry, is refused with `LockError.invalid`.
     public func forceRelease(_ name: LockName, from condition: HolderCondition) async throws -> [Holder] {
         let keys = try keys(of: name)
         defer { observers.raise(keys.lock) }
@@ -64,6 +84,11 @@ extension RedisStore {
                 }
                 return holders
             case .spared(let holders): throw LockError.busy(name, Contention(holders: holders))
+            case .noLock(let type):
+                throw LockError.invalid(
+                    "the key of \"\(name)\" is a \(excerpt(type)) that cannot be a lock, and may be another program's data; "
+                        + "use another name or a prefix, or delete the key with DEL in redis-cli"
+                )
             }
         }
     }

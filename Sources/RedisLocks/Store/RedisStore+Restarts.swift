@@ -1,19 +1,43 @@
 package import DistributedLocks
 
 extension RedisStore: RestartAware {
-    package var restartGrace: Duration? { configuration.restartGrace }
-
-    package func remainingGrace(of name: LockName) async throws -> Duration {
-        guard let restartGuard = calls.restartGuard else { return .zero }
-        let keys = try keys(of: name)
-        let remaining = try await translatingErrors(in: keys.slot) {
-            try await calls.run(MarkRequest(keys: keys, slot: keys.slot)).value.remaining
+    package func pause(of name: LockName) async throws -> GrantPause? {
+        let slot = try keys(of: name).slot
+        let restartGuard = try await translatingErrors(in: slot) {
+            try await calls.settledGuard(of: slot, until: calls.standardDeadline)
         }
-        if remaining > .zero { restartGuard.noteGrace(endingIn: remaining, of: keys, calls) }
-        return remaining
+        guard let pause = restartGuard?.pause else { return nil }
+        restartGuard?.announce(pause)
+        return pause
     }
 
     package func hasReconnected(within time: Duration) -> Bool {
         calls.outage.hasEnded(within: time, before: clock.now)
+    }
+
+    package func checkDurability(of write: DurableWrite, beside name: LockName) async throws {
+        guard configuration.mustKeep(write) else { return }
+        let slot = try keys(of: name).slot
+        try await translatingErrors(in: slot) { try await durability.check(write, in: slot) }
+    }
+
+    package func writeDurableNote(_ bytes: [UInt8], under claim: LockClaim, keptFor time: Duration) async throws -> Bool
+    {
+        guard configuration.mustKeep(.note) else { return try await writeNote(bytes, under: claim, keptFor: time) }
+        try LockNote.check(bytes)
+        let slot = try keys(of: claim.name).slot
+        return try await translatingErrors(in: slot) {
+            try await durability.keep(.note, in: slot, if: { $0 }) {
+                try await $0.run(noteRequest(bytes, under: claim, keptFor: time))
+            }.value
+        }
+    }
+
+    package func saveRemoval(of write: DurableWrite, beside name: LockName) async {
+        // A lease that returns blocks others for no longer than the pause does anyway. The guard of a killed `dlock`
+        // releases such leases, and a plain lock must cost no snapshot.
+        if case .detachedLease(let ttl) = write, !configuration.mustKeep(.deferredRelease(delay: ttl)) { return }
+        guard configuration.mustKeep(write), let slot = try? keys(of: name).slot else { return }
+        try? await durability.save(write, in: slot)
     }
 }

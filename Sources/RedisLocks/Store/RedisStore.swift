@@ -10,13 +10,15 @@ import NetworkSupport
 /// the first of them in the same step and sends its client a message, so that no client polls. Every grant has a
 /// fencing token that is larger than all before it.
 ///
+/// A server that may have lost locks grants none for ``RedisConfiguration/restartGrace``.
+///
 /// All locks share one connection to each server. It is opened when it is first needed.
 public final class RedisStore: LockStore {
     /// The address of the server, without user or password.
     public let label: String
     /// The clock of deadlines.
     public let clock: LeaseClock
-    /// All modes, in order, with leases from 100 ms to 30 days, or to ``RedisConfiguration/restartGrace``.
+    /// All modes, in order, with leases from 100 ms to 30 days.
     public let capabilities: StoreCapabilities
 
     /// The event loop of the connection. Tasks that run there (`withTaskExecutorPreference(store.executor) { … }`)
@@ -29,6 +31,8 @@ public final class RedisStore: LockStore {
     private let routers: RouterFactory
     let calls: ScriptCalls
     let replication: Replication?
+    let majority: MajorityWatch?
+    let durability: WriteKeeper
     let queue: QueueClient
     let watch: HolderWatch
     let repeater: ReleaseRepeater?
@@ -80,13 +84,11 @@ public final class RedisStore: LockStore {
         try self.init(RedisConfiguration(url: url), eventLoopGroup: eventLoopGroup, logger: logger)
     }
 
-    /// Makes a store on a platform. Sentinels have a dialer of their own, for their TLS. A simulation has the
-    /// ``RestartGuard`` mark fewer slots in advance.
+    /// Makes a store on a platform. Sentinels have a dialer of their own, for their TLS.
     init(
         _ configuration: RedisConfiguration,
         on platform: ClientPlatform,
-        sentinelDialer: (any Dialer)? = nil,
-        markedSlots: Range<Int> = HashSlot.all
+        sentinelDialer: (any Dialer)? = nil
     ) {
         self.configuration = configuration
         label = configuration.label
@@ -98,11 +100,14 @@ public final class RedisStore: LockStore {
         tasks = platform.tasks
         timers = Timers(clock: clock, executor: platform.executor)
         let router = PushRouter()
-        let restartGuard = RestartGuard(configuration, on: platform, marking: markedSlots)
-        routers = RouterFactory(configuration, platform, restartGuard, sentinelDialer: sentinelDialer)
-        calls = routers.calls(for: .scripts(channel: texts.channel), events: router.events)
-        replication = Replication(configuration, routers)
-        queue = QueueClient(configuration, on: platform, timers: timers)
+        routers = RouterFactory(configuration, platform, sentinelDialer: sentinelDialer)
+        calls = routers.calls(listeningTo: texts.channel, events: router.events)
+        replication = Replication(configuration, routers, assisting: calls)
+        majority = routers.majorityWatch(for: calls)
+        durability = WriteKeeper(calls, sentinels: routers.sentinels, tasks: tasks) { [routers, calls] in
+            routers.calls(assisting: calls)
+        }
+        queue = QueueClient(configuration, on: platform, timers: timers, capabilities: capabilities)
         watch = HolderWatch(calls: calls, queue: queue, timers: timers, tasks: tasks)
         let mayFailOver = configuration.topology != .server || configuration.namesGroup
         repeater =
@@ -125,13 +130,13 @@ public final class RedisStore: LockStore {
         let deadline = await queue.close(on: self)
         let extended = await awaitFailover { routers.sentinelConnections }
         await repeater?.finish(until: extended ?? deadline)
-        await calls.restartGuard?.finish(until: calls.standardDeadline)
     }
 
     private func disconnect() {
         timers.close()
         calls.router.close()
         replication?.calls.router.close()
+        durability.close()
         routers.close()
         observers.raiseAll()
     }

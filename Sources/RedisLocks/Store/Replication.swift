@@ -10,28 +10,19 @@ struct Replication: Sendable {
     private let timeout: Duration
 
     /// Makes an instance if the configuration requires replicas.
-    init?(_ configuration: RedisConfiguration, _ routers: RouterFactory) {
+    init?(_ configuration: RedisConfiguration, _ routers: RouterFactory, assisting main: ScriptCalls) {
         guard configuration.requiredReplicas > 0 else { return nil }
-        calls = routers.calls(for: .commands)
+        calls = routers.calls(assisting: main)
         required = configuration.requiredReplicas
         timeout = configuration.replicaTimeout
     }
 
     /// Waits until enough replicas have the writes of a connection.
     ///
-    /// - Throws: ``TooFewReplicas`` if too few replicas have confirmed them in time.
+    /// - Throws: ``UnconfirmedWrite`` if too few replicas have confirmed them in time.
     func confirm(on connection: RedisConnection) async throws {
         let confirmed = try await calls.wait(for: required, timeout: timeout, on: connection)
-        guard confirmed >= required else { throw TooFewReplicas(confirmed: confirmed, required: required, timeout) }
-    }
-}
-
-/// Too few replicas have confirmed a grant or a renewal in time.
-struct TooFewReplicas: Error {
-    let reason: String
-
-    /// Makes the text for users.
-    init(confirmed: Int, required: Int, _ timeout: Duration) {
-        reason = "\(confirmed) of \(required) required replicas confirmed within \(timeout.shortText)"
+        guard confirmed < required else { return }
+        throw UnconfirmedWrite("\(confirmed) of \(required) required replicas confirmed within \(timeout.shortText)")
     }
 }

@@ -15,7 +15,6 @@ package struct BodyChecker: Sendable {
     private var wrongOrders: [(text: String, names: [String], time: ClosedRange<Int64>)] = []
     private var dataLosses: [ClosedRange<Int64>] = []
     private var noteLosses: [ClosedRange<Int64>] = []
-    private var lockLosses: [(names: [String], time: Int64)] = []
     private var undoneTimes: [ClosedRange<Int64>] = []
     /// The violations that the processes have seen themselves.
     package private(set) var reported: [String] = []
@@ -39,7 +38,6 @@ package struct BodyChecker: Sendable {
             dataLosses.append(time)
             noteLosses.append(time)
         case .notesLost(let time): noteLosses.append(time)
-        case .locksLost(let names, let time): lockLosses.append((names, time))
         case .rolledBack(let time): undoneTimes.append(time)
         case .ended(let kind, let outcome): outcomes[kind, default: []].insert(outcome)
         case .violation(let text): reported.append(text)
@@ -97,7 +95,6 @@ package struct BodyChecker: Sendable {
     /// Whether the claim may have been removed without its holder's knowledge.
     private func isExcused(_ hold: Hold, at now: Int64) -> Bool {
         dataLosses.contains { $0.overlaps(hold.asked...now) }
-            || lockLosses.contains { $0.names.contains(hold.name) && (hold.asked...now).contains($0.time) }
             || forces(of: hold.name).contains { force in
                 let removal = force.upperBound == .max ? now : max(now, force.upperBound)
                 let isInTime = hold.hasEnded || hold.time.upperBound - removal <= forceDelay

@@ -69,8 +69,6 @@ package enum WorkloadEvent: Codable, Sendable {
     case dataLost(ClosedRange<Int64>)
     /// The servers may have lost notes. Holders stay protected, since a restart grace delays new grants.
     case notesLost(ClosedRange<Int64>)
-    /// The servers have lost these locks, and may grant them while their holders still run.
-    case locksLost([String], at: Int64)
     /// A server has returned to a snapshot, which undoes the forced releases within the range.
     case rolledBack(ClosedRange<Int64>)
     /// A call has ended with this outcome. The checker collects which outcomes each kind of call has reached.

@@ -3,7 +3,7 @@
 -- KEYS  lock, fence, queue, clients
 -- ARGV  'any'; or 'owner' and the owner of the holder that is meant; or 'token' and its fencing token
 -- Returns {1, or 0 if the holders are others and have been left alone, kind, the texts of those that were cut off, or are in
--- the way}; or {'more', this}, see `acquire`
+-- the way}; {2, kind} if the key cannot be a lock; or {'more', this}, see `acquire`
 -- @include times.lua
 -- @include grace.lua
 -- @include holders.lua
@@ -26,7 +26,22 @@ local function revoke(text)
     end
 end
 
+-- Another program's lock expires. It is a string, or Redisson's hash with the one field "CLIENT:THREAD".
+local function may_be_lock()
+    if kind == 'none' or kind == 'several' or client_text(value) then
+        return true
+    elseif call('PTTL', lock) < 0 then
+        return false
+    elseif kind == 'hash' then
+        return call('HLEN', lock) == 1 and string.find(call('HKEYS', lock)[1], '^[%x-]+:%d+$') ~= nil
+    end
+    return kind == 'string'
+end
+
 look()
+if ARGV[1] == 'any' and not may_be_lock() then
+    return { 2, kind }
+end
 local found = kind
 local cut, others = {}, {}
 if kind == 'several' then

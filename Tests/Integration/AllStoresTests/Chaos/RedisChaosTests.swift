@@ -21,7 +21,7 @@ import Testing
         try await TestRedisServer.with(kind, start) { [options] server in
             let passwords = TemporaryFolder()
             let file = try passwords.file("password", "p0\n")
-            try await closing(LockService(try RedisStore(server.url))) { service in
+            try await closing(LockService(try RedisStore(server.url + TestRedisServer.noPause))) { service in
                 let faults = RedisChaosFaults(
                     server: server,
                     passwords: passwords,
@@ -32,7 +32,7 @@ import Testing
                     ProxiedRedis.self,
                     ports: [server.port],
                     options,
-                    url: { "redis://alice@\($0)?password-file=\(file)&timeout=1s&connect-timeout=1s" },
+                    url: { "redis://alice@\($0)?password-file=\(file)&timeout=1s&connect-timeout=1s&restart-grace=2s" },
                     faults: faults.all,
                     peers: try Self.peers(on: server, options.duration),
                     remains: { try await options.remains(at: server.url, server.remainsOfLocks) }
@@ -107,7 +107,7 @@ import Testing
         try await RedisPair.with { [options] pair in
             let ports = pair.ports.map { "127.0.0.1:\($0)" }
             let urls = [ports, ports.reversed()].map {
-                "redis://\($0.joined(separator: ","))?replicas=1&replica-timeout=500ms&timeout=1s&connect-timeout=1s"
+                "redis://\($0.joined(separator: ","))?replicas=1&replica-timeout=500ms&timeout=1s&connect-timeout=1s&restart-grace=off"
             }
             let report = try await ChaosRun.run(
                 at: urls.map { ChaosPlace($0) },

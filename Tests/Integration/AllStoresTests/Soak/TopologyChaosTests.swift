@@ -3,14 +3,14 @@ import Testing
 
 @testable import ServerSupport
 
-/// Many processes on sentinels and on a cluster, with `replicas=` for all replicas. Only `scripts/chaos` runs these.
-@Suite(.serialized, .enabled(if: ProcessInfo.processInfo.environment["DLOCK_CHAOS_SERVER"] != nil))
 /// Many processes contend for locks on Redis with sentinels and on a Redis cluster, while servers are killed, stopped
 /// and failed over. `ChaosRun` checks the recorded history against the library's promises, such as mutual exclusion.
 ///
 /// The URL's `replicas=` makes every replica confirm a grant, so no failover may lose one. Only a fault with
 /// `loss: .everything` exempts earlier grants from the check. `settle()` waits until the servers have recovered. Only
-/// `scripts/chaos` runs these tests.
+/// `scripts/chaos` runs these tests. They have no restart grace, whose pauses would leave little time for faults;
+/// `RedisDefaultsChaosTests` has it.
+@Suite(.serialized, .enabled(if: ProcessInfo.processInfo.environment["DLOCK_CHAOS_SERVER"] != nil))
 struct TopologyChaosTests {
     private let kind = ProcessInfo.processInfo.environment["DLOCK_CHAOS_SERVER"].flatMap(ServerKind.init) ?? .system
     private let options = ChaosOptions()
@@ -60,7 +60,7 @@ struct TopologyChaosTests {
     private func run(_ servers: any TestTopology, _ own: [ChaosFault]) async throws {
         let url =
             servers.url
-            + "?replicas=\(servers.sentinels.isEmpty ? 1 : 2)&replica-timeout=500ms&timeout=1s&connect-timeout=2s"
+            + "?replicas=\(servers.sentinels.isEmpty ? 1 : 2)&replica-timeout=500ms&timeout=1s&connect-timeout=2s&restart-grace=off"
         let replica: @Sendable () async throws -> TestRedisServer = {
             try #require(try await servers.replicas(of: servers.primary(of: name)).first)
         }

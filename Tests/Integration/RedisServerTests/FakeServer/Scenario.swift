@@ -30,7 +30,6 @@ final class Scenario {
     ///   - topology: How the servers belong together.
     ///   - troubles: What the test lets go wrong, so that the checks allow for it.
     ///   - changes: What is written in the scripts in the place of other texts: a deliberate mistake.
-    ///   - markedSlots: See ``RedisConditions/markedSlots``.
     ///   - configure: Changes how the stores are configured.
     init(
         processes: Int,
@@ -40,7 +39,6 @@ final class Scenario {
         topology: FakeOptions.Topology = .group,
         troubles: [RedisTrouble] = [.requests],
         changes: [(String, String)] = [],
-        markedSlots: Range<Int>? = nil,
         configure: (inout RedisConfiguration) -> Void = { _ in }
     ) {
         var conditions = RedisConditions(.uncontended, replicas: replicas)
@@ -50,7 +48,6 @@ final class Scenario {
         conditions.storm = duration
         conditions.latency = latency
         conditions.troubles = Set(troubles.map(\.rawValue))
-        if let markedSlots { conditions.markedSlots = markedSlots }
         configure(&conditions.configuration)
         var plan = SimulationPlan(conditions)
         // One of the seeds whose users ask for locks only.

@@ -15,13 +15,11 @@ import Testing
 
     /// The snapshot is taken at 0.3 s. User 0 gets `b` at 0.7 s, and then hears nothing more.
     private func scenario(_ topology: FakeOptions.Topology, crashes: [Duration]) -> Scenario {
-        let slot = HashSlot.of(Array("b".utf8))
         let scenario = Scenario(
             processes: 3,
             lasting: .seconds(12),
             topology: topology,
-            troubles: [.requests, .losses],
-            markedSlots: slot..<slot + 128
+            troubles: [.requests, .losses]
         ) { $0.restartGrace = Self.grace }
         let taken = Duration.milliseconds(300)
         var snapshot: FakeKeyspace?
@@ -39,41 +37,15 @@ import Testing
     }
 
     @Test(arguments: [1, 2])
-    func `A request for another slot carries the grace through a failover`(crashCount: Int) throws {
+    func `A replica that has copied the snapshot pauses when it takes over`(crashCount: Int) throws {
         let scenario = scenario(.cluster, crashes: (1...crashCount).map { .seconds($0) })
-        for slot in scenario.simulation.conditions.markedSlots {
-            let mark = LockKeys.restartMark(prefix: "", slot: slot).bytes
-            let entry = FakeEntry(value: .string(.init(word: "0")), expiry: nil)
-            scenario.redis.instances[0].keyspace.apply(FakeKeyspace.Change(key: mark, entry: entry))
-        }
-        scenario.want("c", by: 1, at: .milliseconds(1_100))
         scenario.at(.milliseconds(3_500)) {
             scenario.redis.promote(2)
             scenario.redis.follow(0, 2)
         }
         scenario.want("b", by: 2, at: .milliseconds(3_600))
         scenario.run()
-        #expect(try #require(scenario.grant(of: 2)) >= .seconds(crashCount) + Self.grace)
-    }
-
-    @Test func `A step fails if the grace does not end, and its lease stays held`() {
-        let scenario = Scenario(processes: 1, lasting: .seconds(30)) { $0.restartGrace = Self.grace }
-        for second in 1...25 { scenario.send(["DEL", "{dlock-restart}:dlock:note"], at: .seconds(second)) }
-        let failure = Shared<String>("")
-        scenario.act(0, at: .zero) { process in
-            _ = Task(executorPreference: process.threads) { [service = process.service] in
-                let lease = try await service.lock("b").acquire().detach()
-                try await service.clock.sleep(for: .seconds(2))
-                do {
-                    try await service.withLease(lease) { _ in }
-                } catch {
-                    try await service.release(lease)
-                    failure.withLock { $0 = "\(error)" }
-                }
-            }
-        }
-        scenario.run()
-        #expect(failure.withLock { $0 }.contains("restart grace does not end"))
+        #expect(try #require(scenario.grant(of: 1)) >= .milliseconds(3_500) + Self.grace)
     }
 
     /// Without renewals, both leases would expire during the grace.

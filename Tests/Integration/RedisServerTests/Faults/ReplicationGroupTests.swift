@@ -20,7 +20,9 @@ import Testing
         _ configuration: LockConfiguration = LockConfiguration(),
         _ body: (LockService) async throws -> Void
     ) async throws {
-        try await closing(LockService(try RedisStore(url), configuration: configuration), body)
+        var store = try RedisConfiguration(url: url)
+        store.restartGrace = nil
+        try await closing(LockService(try RedisStore(store), configuration: configuration), body)
     }
 
     private static func expectRefusal<Value>(

@@ -1,3 +1,4 @@
+import DistributedLocksTesting
 import Testing
 
 @testable import DistributedLocks
@@ -6,82 +7,235 @@ import Testing
 @testable import ServerSupport
 @testable import TestSupport
 
-/// The option `restart-grace`. A restarted Redis server may have forgotten locks whose holders still work, so it must
-/// grant nothing for the grace, and no lease may be longer than the grace.
+/// A Redis server may forget locks whose holders still work. It then *pauses*: it grants nothing for the restart grace.
 ///
-/// The mark is the key that records when a grace began; if it is missing, the server may have lost its data. A token is
-/// the server's time of its grant in microseconds, so these tests need no clock of their own. `unguarded` clients lack
-/// the option. A detached lease has no process, and a step is work that runs under one.
+/// A token is the server's time of its grant in microseconds, so these tests need no clock of their own. `unguarded`
+/// clients have no grace. A detached lease has no process, and a step is work that runs under one.
 @Suite struct RestartGraceTests {
-    private static let grace = Duration.seconds(4)
-    private static let mark = "{dlock-restart}:dlock:note"
+    private static let grace = Duration.seconds(2)
+    private static let timeouts = "?timeout=1m&connect-timeout=1m"
 
-    private func client(_ url: String, grace: String = "4s", ttl: Duration = Self.grace) throws -> LockService {
-        var configuration = LockConfiguration()
-        configuration.logger = .quiet
-        configuration.ttl = ttl
-        let store = try RedisStore(url + TestRedisServer.longTimeouts + "&restart-grace=\(grace)", logger: .quiet)
-        return LockService(store, configuration: configuration)
+    private func client(_ url: String, grace: String? = "2s", log: WarningLog? = nil) throws -> LockService {
+        let option = grace.map { "&restart-grace=\($0)" } ?? ""
+        return LockService.quiet(try RedisStore(url + Self.timeouts + option, logger: log?.logger ?? .quiet))
     }
 
-    /// Expects that the token was issued at least one grace after the server time `time`.
-    private func expectGrace(between time: Int64, and token: FencingToken, at place: SourceLocation = #_sourceLocation)
+    /// Expects that the client gets the lock at least one grace after the server time `time`.
+    private func expectGrace(after time: Int64, _ client: LockService, at place: SourceLocation = #_sourceLocation)
+        async throws
     {
-        #expect(.microseconds(Int64(token.rawValue) - time) >= Self.grace, sourceLocation: place)
+        // On a busy machine, a lease of one grace can end before its first renewal.
+        try await waitForSuccess(of: "a grant") {
+            let lease = try await client.lock("job").acquire()
+            await lease.release()
+            #expect(.microseconds(Int64(lease.fencingToken.rawValue) - time) >= Self.grace, sourceLocation: place)
+        }
     }
 
-    @Test(arguments: ServerKind.allCases)
-    func `A server that restarts empty grants nothing for the grace`(_ kind: ServerKind) async throws {
-        try await TestRedisServer.with(kind) { server in
-            try await closing(all: (0..<3).map { _ in try client(server.url) }) { clients in
-                let lease = try await clients[0].lock("job").acquire()
-                let line = ServingLine("job")
-                for number in 0..<4 { try await line.join(clients[1 + number % 2], number, ttl: Self.grace) }
-                let time = try await server.time()
+    private func expectPause(
+        _ words: String,
+        at place: SourceLocation = #_sourceLocation,
+        _ body: () async throws -> some Any
+    )
+        async
+    {
+        let error = await #expect(throws: LockError.self, sourceLocation: place) { _ = try await body() }
+        #expect(error?.cause == .paused && error?.isConflict == false, "\(error as Any)", sourceLocation: place)
+        #expect(error?.description.contains(words) == true, "\(error as Any)", sourceLocation: place)
+    }
+
+    enum Loss: CaseIterable {
+        case emptyRestart, snapshot, flush, eviction, promotion
+
+        var words: String {
+            switch self {
+            case .emptyRestart, .snapshot: "it has re"
+            case .flush: "it has been emptied"
+            case .eviction: "it has evicted keys"
+            case .promotion: "in a failover"
+            }
+        }
+
+        var options: TestRedisServer.Options {
+            let limit = ["--maxmemory", "1gb", "--maxmemory-policy", "volatile-lru"]
+            return .init(persistence: self == .snapshot ? .stock : .none, arguments: self == .eviction ? limit : [])
+        }
+
+        func happen(on server: TestRedisServer) async throws {
+            switch self {
+            case .emptyRestart: try await server.restart(keepingData: false)
+            case .snapshot:
+                try await server.must("SAVE")
                 try await server.kill()
-                try await server.restart(keepingData: false)
-                let turns = try await line.finish()
-                expectGrace(between: time, and: try #require(turns.first).token)
-                #expect(!lease.state.isValid)
+                try await server.start()
+            case .flush: try await server.must("FLUSHALL")
+            case .eviction: try await server.evictAll()
+            case .promotion:
+                try await server.follow(1)
+                try await server.promote()
+                try await server.must("CLIENT", "KILL", "TYPE", "pubsub")
             }
-            try await server.expectClean(["job"])
         }
     }
 
-    @Test func `An old mark does not shorten the grace of a server that has just started`() async throws {
+    @Test(arguments: sized([ServerKind.redis6, .valkey9], soak: ServerKind.allCases), Loss.allCases)
+    func `After a loss a connected client and a new one get no lock, and the reason`(_ kind: ServerKind, _ loss: Loss)
+        async throws
+    {
+        try await TestRedisServer.with(kind, loss.options) { server in
+            try await closing(all: (0..<2).map { _ in try client(server.url, grace: "1h") }) { clients in
+                try await clients[0].warmUp()
+                try await loss.happen(on: server)
+                try await waitForSuccess(of: "a connection") { _ = try await clients[0].status(of: "job") }
+                for client in clients {
+                    await expectPause(loss.words) { try await client.lock("job").tryAcquire() }
+                    await expectPause(loss.words) {
+                        try await client.readWriteLock("a").read.acquire(timeout: .seconds(600))
+                    }
+                }
+                #expect(try await server.command(["EXISTS", "job", "a"]) == .integer(0))
+                #expect(try await clients[0].list().isEmpty)
+            }
+        }
+    }
+
+    @Test(arguments: Loss.allCases)
+    func `A waiter gets the lock one grace after a loss, and says once why`(_ loss: Loss) async throws {
+        try await TestRedisServer.with(.system, loss.options) { server in
+            try await server.fillCache(keys: 1)
+            let time = try await server.time()
+            try await loss.happen(on: server)
+            let log = WarningLog()
+            try await closing(try client(server.url, log: log)) { try await expectGrace(after: time, $0) }
+            await waitForLogMessages()
+            // A slow machine may have missed the pause of a restart.
+            #expect(log.all.count { $0.contains("grants no lock") } <= 1)
+            if [.flush, .eviction, .promotion].contains(loss) { #expect(log.all.contains { $0.contains(loss.words) }) }
+        }
+    }
+
+    @Test func `A client with a short grace does not shorten the pause of another, nor hand it a lock to work under`()
+        async throws
+    {
         try await TestRedisServer.with { server in
-            try await server.must("SET", Self.mark, "1")
-            try await closing(try client(server.url, grace: "1h")) { client in
-                let lease = try await client.lock("job").tryAcquire()
-                #expect(lease == nil)
+            try await server.must("FLUSHALL")
+            try await closing(all: ["1h", "100ms", "off"].map { try client(server.url, grace: $0) }) { clients in
+                try await waitForSuccess(of: "a grant") { try await clients[1].lock("other").acquire().release() }
+                let lease = try await clients[2].acquire("job", ttl: longLease)
+                let waiter = try await clients[0].lock("job").queue(timeout: nil)
+                await lease.release()
+                #expect(try await server.command(["EXISTS", "job"]) == .integer(1))
+                await expectPause("emptied") { try await clients[0].lock("other").tryAcquire() }
+                waiter.cancel()
+                await waiter.result.expectCancelled()
+            }
+            try await server.waitUntilEmpty()
+        }
+    }
+
+    @Test func `A hand-over by a client without a grace does not hide an eviction`() async throws {
+        try await TestRedisServer.with(.system, Loss.eviction.options) { server in
+            try await closing(all: ["1h", "off"].map { try client(server.url, grace: $0) }) { clients in
+                let lease = try await clients[1].acquire("job", ttl: longLease)
+                let waiter = try await clients[0].lock("job").queue(timeout: .seconds(600))
+                // Only the other program's key is evicted.
+                for key in try await server.keys() { try await server.must("PERSIST", key) }
+                try await server.fillCache(keys: 1)
+                try await server.evictAll()
+                await lease.release()
+                await expectPause("evicted") { try await waiter.value }
             }
         }
     }
 
-    @Test func `A replica of an emptied primary waits too, despite its uptime`() async throws {
-        try await TestRedisServer.withPair { primary, replica in
-            try await closing(try client(primary.url)) { try await $0.lock("job").withLock { _ in } }
-            try await replica.waitUntilCaughtUp(with: primary)
-            try await primary.kill()
-            try await primary.restart(keepingData: false)
-            try await waitUntil("the resync") { try await replica.command(["EXISTS", Self.mark]) == .integer(0) }
-            try await replica.promote()
-            let time = try await replica.time()
-            try await closing(try client(replica.url)) { client in
-                expectGrace(between: time, and: try await client.lock("job").withLock { $0.fencingToken })
+    @Test func `A server that keeps evicting ends a wait`() async throws {
+        try await TestRedisServer.with(.system, Loss.eviction.options) { server in
+            try await closing(try client(server.url, grace: "1s")) { client in
+                let error = Shared<LockError?>(nil)
+                try await withThrowingTaskGroup(of: Void.self) { group in
+                    group.addTask {
+                        try await waitUntil("the error") {
+                            try await server.fillCache(keys: 1)
+                            try await server.evictAll()
+                            try await Task.sleep(for: .milliseconds(100))
+                            return error.withLock { $0 } != nil
+                        }
+                    }
+                    try await waitUntil("a failed wait") {
+                        do {
+                            try await client.lock("job").acquire().release()
+                        } catch let failure as LockError where failure.cause == .evicting {
+                            error.withLock { $0 = failure }
+                        } catch LockError.storeFailed, LockError.lost {
+                            // The server was full for a moment.
+                        }
+                        return error.withLock { $0 } != nil
+                    }
+                    try await group.waitForAll()
+                }
+                #expect(error.withLock { $0 }?.description.contains("noeviction") == true)
             }
         }
     }
 
-    @Test func `Renewals continue, but hand-overs and upgrades wait`() async throws {
+    @Test func `A new server pauses for 3 s only for a direct client, and only if no other machine can reach it`()
+        async throws
+    {
+        try await TestRedisServer.with(.system, .init(isNew: true)) { server in
+            // A time in the future counts as the present, so each pause has its whole length.
+            func pause(at url: String) async throws -> Duration? {
+                let mark = try await server.command(["GET", TestRedisServer.mark]).text ?? ""
+                let now = try await server.time() / 1_000 + 3_600_000
+                try await server.must("SET", TestRedisServer.mark, "\(now)" + mark.drop(while: \.isNumber))
+                return try await closing(try client(url, grace: nil)) {
+                    try await $0.store.restartAware?.pause(of: LockName("job"))?.remaining
+                }
+            }
+            try await closing(try client(server.url, grace: nil)) { client in
+                _ = try await client.status(of: "job")
+                #expect(try await server.command(["DBSIZE"]) == .integer(0), "reading writes no mark")
+                // A try waits for such a short pause.
+                #expect(try await client.lock("job").tryAcquire()?.release() == .released)
+            }
+            let short = Duration.milliseconds(3_100)
+            for url in [server.url, "redis+unix://\(server.socketPath)"] {
+                #expect(try await pause(at: url) ?? .zero < short)
+            }
+            try await RedisProxy.with(server) { proxy in
+                let pause = try await pause(at: "redis://\(proxy.address)")
+                #expect(pause ?? .zero > short)
+            }
+            try await server.must("ACL", "SETUSER", "default", "-config")
+            #expect(try await pause(at: server.url) ?? .zero > short)
+        }
+    }
+
+    @Test func `A client that knew another server pauses, however old this one is`() async throws {
+        try await TestRedisServer.with { first in
+            try await TestRedisServer.with { second in
+                let url = "redis://\(first.address),\(second.address)"
+                // Otherwise the client would refuse two unrelated primaries.
+                try await second.pause()
+                try await closing(try client(url, grace: "1h")) { client in
+                    try await client.warmUp()
+                    try await first.kill()
+                    second.resume()
+                    try await waitForSuccess(of: "a connection") { _ = try await client.status(of: "job") }
+                    await expectPause("it has replaced another") { try await client.lock("job").tryAcquire() }
+                }
+            }
+        }
+    }
+
+    @Test func `Holders keep their locks in a pause, but hand-overs and upgrades wait`() async throws {
         try await TestRedisServer.withClients(1, freeing: []) { server, unguarded in
             let writer = try await unguarded[0].lock("job").acquire().detach(ttl: .seconds(600))
             let reader = try await unguarded[0].readWriteLock("table").read.acquire().detach(ttl: .seconds(600))
-            try await closing(try client(server.url, grace: "1h", ttl: longLease)) { client in
+            try await server.must("DEL", TestRedisServer.mark)
+            try await closing(try client(server.url, grace: "1h")) { client in
                 // Unlike the public call, this does not wait for the grace.
                 let attached = try await client.attach(reader, isBorrowed: false)
                 #expect(try await !attached.tryUpgrade())
-                #expect(try await client.readWriteLock("table").read.tryAcquire() == nil)
                 #expect(await attached.release() == .released)
 
                 let waiter = try await client.lock("job").queue(timeout: nil)
@@ -93,16 +247,13 @@ import Testing
         }
     }
 
-    @Test func `A step under a lease from a snapshot waits, and its cancellation leaves the lease held`() async throws {
+    @Test func `A step waits for a pause, and its cancellation leaves the lease held`() async throws {
         try await TestRedisServer.withClients(1, freeing: []) { server, unguarded in
             let lease = try await unguarded[0].lock("job").acquire().detach(ttl: longLease)
-            try await server.must("SAVE")
-            try await unguarded[0].release(lease)
-            try await server.kill()
-            try await server.start()
-            try await closing(try client(server.url, grace: "1h")) { client in
-                for attaches in [true, false] {
-                    try await server.must("DEL", Self.mark)
+            try await server.must("DEL", TestRedisServer.mark)
+            for attaches in [true, false] {
+                let log = WarningLog()
+                try await closing(try client(server.url, grace: "1h", log: log)) { client in
                     let step = Task {
                         if attaches {
                             _ = try await client.attach(lease)
@@ -110,7 +261,7 @@ import Testing
                             try await client.withLease(lease) { _ in }
                         }
                     }
-                    try await waitUntil("the mark") { try await server.command(["EXISTS", Self.mark]) == .integer(1) }
+                    try await waitUntil("the pause") { !log.all.isEmpty }
                     step.cancel()
                     await #expect(throws: CancellationError.self) { try await step.value }
                 }
@@ -119,33 +270,35 @@ import Testing
         }
     }
 
-    @Test func `A clock that is set back to before the start costs one grace`() async throws {
+    @Test func `A pool reports a pause, also behind a waiter`() async throws {
+        try await TestRedisServer.with(.system, .init(isNew: true)) { server in
+            try await closing(try client(server.url, grace: "1h")) { service in
+                let pool = try PoolLocks(service, LockName("gpu"), resources: ["0", "1"], options: LockOptions())
+                await expectPause("it is new") { try await pool.acquire(.none) }
+                await expectPause("it is new") { try await pool.acquire(service.waitLimit(timeout: .seconds(600))) }
+                let waiter = Task { try await pool.acquire(count: 2, .unlimited) }
+                defer { waiter.cancel() }
+                try await waitUntil("the waiter") { try await server.waiterCount("gpu:pool") == 1 }
+                await expectPause("it is new") { try await pool.acquire(.none) }
+            }
+        }
+    }
+
+    @Test func `A clock that is set back costs at most one grace`() async throws {
         let clock = try await blocking { try FakeClock() }
         try clock.set(ahead: .seconds(86_400))
-        try await TestRedisServer.with(.system, TestRedisServer.Options(clock: clock)) { server in
-            try await closing(try client(server.url, grace: "1h")) { client in
-                func isGranted(withClockAhead seconds: Int) async throws -> Bool {
-                    try clock.set(ahead: .seconds(seconds))
-                    let lock = try client.lock("job", options: LockOptions(ttl: longLease))
-                    return try await lock.withLockIfAvailable { _ in true } ?? false
+        try await TestRedisServer.with(.system, .init(isNew: true, clock: clock)) { server in
+            func isPaused(withClockAhead seconds: Int) async throws -> Bool {
+                try clock.set(ahead: .seconds(seconds))
+                return try await closing(try client(server.url, grace: "1h")) {
+                    try await $0.store.restartAware?.pause(of: LockName("job")) != nil
                 }
-                #expect(try await !isGranted(withClockAhead: 86_400))
-                #expect(try await !isGranted(withClockAhead: 0))
-                #expect(try await isGranted(withClockAhead: 3_700))
-                #expect(try await isGranted(withClockAhead: 86_400), "the clock passes the start again")
-
-                // Version 0.4.0 reads the first 16 bytes of the mark as a number.
-                let readByVersion040 = try await server.command(["GETRANGE", Self.mark, "0", "15"])
-                #expect(readByVersion040.text.flatMap { Int64($0) } != nil)
-
-                try await server.must("SAVE")
-                try await server.kill()
-                try await server.start()
             }
-            try await closing(try client(server.url, grace: "1h")) { client in
-                let lease = try await client.lock("job").tryAcquire()
-                #expect(lease == nil, "a restart still counts")
-            }
+            let isPausedAtFirst = try await isPaused(withClockAhead: 86_400)
+            #expect(isPausedAtFirst)
+            #expect(try await isPaused(withClockAhead: 0))
+            #expect(try await !isPaused(withClockAhead: 3_700))
+            #expect(try await !isPaused(withClockAhead: 86_400), "the clock passes the start again")
         }
     }
 
@@ -178,94 +331,78 @@ import Testing
         }
     }
 
-    @Test func `A request that does not wait fails with the reason, and the mark is no lock`() async throws {
+    @Test func `A holder relies on a long lease for one grace`() async throws {
         try await TestRedisServer.with { server in
-            try await closing(try client(server.url, grace: "1h&prefix=app:")) { client in
-                let error = await #expect(throws: LockError.self) { try await client.lock("a").acquire(timeout: .zero) }
-                #expect(error?.description.contains("the restart grace, which ends in") == true)
-                let locks = try await client.list()
-                #expect(locks.isEmpty)
+            try await closing(try client(server.url, grace: "10m")) { client in
+                let lease = try await client.acquire("job", ttl: .seconds(86_400))
+                let end = try #require(lease.record.end)
+                #expect(client.clock.now.duration(to: end) < .seconds(600))
+                #expect(try await server.command(["TTL", "job"]).number ?? 0 > 80_000)
             }
         }
     }
 
-    @Test func `No lease may outlast the grace`() async throws {
-        func expectRefusal(_ body: () async throws -> some Any) async {
-            let error = await #expect(throws: LockError.self) { _ = try await body() }
-            #expect(error?.description.contains("is longer than restart-grace (4") == true)
-        }
-        try await TestRedisServer.withClients(1) { server, unguarded in
-            let long = Duration.seconds(600)
-            let detached = try await unguarded[0].lock("other").acquire().detach(ttl: long)
-            try await closing(try client(server.url)) { client in
-                await expectRefusal { try await client.lock("job", options: LockOptions(ttl: long)).acquire() }
-                await expectRefusal { try await client.lock("job", options: LockOptions(holdAtLeast: long)).acquire() }
-                await expectRefusal { try await client.attach(detached) }
-                await expectRefusal { try await client.renew(detached) }
-                let lease = try await client.lock("job").acquire()
-                await expectRefusal { try await lease.detach(ttl: long) }
-                await lease.release()
-            }
-        }
-    }
-
-    @Test func `A server that hides its uptime is refused, also by the doctor`() async throws {
+    @Test func `Without INFO the mark alone decides, and the doctor says so`() async throws {
         try await TestRedisServer.with { server in
             try await server.must("ACL", "SETUSER", "alice", "on", ">sesame", "~*", "&*", "+@all", "-info")
             let url = "redis://alice:sesame@\(server.address)"
-            try await closing(try client(url)) { client in
-                let error = await #expect(throws: LockError.self) { try await client.lock("job").acquire() }
-                #expect(error?.description.contains("give the user +info") == true)
+            try await server.must("SET", TestRedisServer.mark, "0 new 0 0 0 0")
+            try await StoreKind.redis.diagnose(url + Self.timeouts, ttl: .seconds(300))
+                .expect(.unseen, "restart-grace", saying: "only the loss of the server's mark")
+            try await closing(try client(url, grace: "1h")) { client in
+                try await client.warmUp()
+                try await server.must("FLUSHALL")
+                try await waitUntil("the pause") { (try? await client.lock("job").tryAcquire()?.release()) == nil }
+                await expectPause("it has been emptied") { try await client.lock("job").tryAcquire() }
             }
-            let options = TestRedisServer.longTimeouts + "&restart-grace=1h"
-            try await StoreKind.redis.diagnose(url + options, ttl: .seconds(300))
-                .expect(.unfit, "restart-grace", saying: "uptime")
-            let findings = try await StoreKind.redis.diagnose(server.url + options, ttl: .seconds(300))
-            #expect(findings.problems == ["warning restart-grace"], "\(findings.text)")
-            try await StoreKind.redis.diagnose(server.url + options, ttl: .seconds(7_200))
-                .expect(.unfit, "lease", saying: "restart-grace")
+            try await StoreKind.redis.diagnose(url + Self.timeouts + "&restart-grace=1h", ttl: .seconds(300))
+                .expect(.warning, "restart-grace", saying: "emptied")
         }
     }
 
-    /// A cluster has a mark for each hash slot.
-    @Test func `In a cluster one request starts the grace of all slots`() async throws {
-        try await TestRedisCluster.with { cluster in
-            try await closing(try client(cluster.url)) { client in
-                let time = try await cluster.servers[0].time()
-                expectGrace(between: time, and: try await client.lock("job").withLock { $0.fencingToken })
-                await (client.store as? RedisStore)?.calls.restartGuard?
-                    .finish(until: client.clock.now.advanced(by: .seconds(300)))
-                var marks = 0
-                for server in cluster.servers where try await server.info("role") == "master" {
-                    let count = "return #redis.call('KEYS', 'dlock-restart*')"
-                    marks += try await server.command(["EVAL", count, "0"]).number ?? 0
+    @Test func `A cluster has one mark for each node, and only the emptied node pauses`() async throws {
+        try await TestRedisCluster.withPrimaries(2) { cluster in
+            try await closing(try client(cluster.url, grace: "1h")) { client in
+                // `a` and `b` are on different nodes.
+                try await cluster.primary(of: "b").must("FLUSHALL")
+                await expectPause("emptied") { try await client.lock("b").tryAcquire() }
+                try await client.lock("a").expectFree()
+            }
+            for server in cluster.servers {
+                #expect(try await server.command(["KEYS", "dlock-server*"]).items.count == 1)
+            }
+        }
+    }
+
+    @Test func `A healthy server costs no round trip for its check`() async throws {
+        try await TestRedisServer.with { server in
+            for script in Script.all { try await server.command(["SCRIPT", "LOAD", script.source]) }
+            try await RedisProxy.with(server) { proxy in
+                let store = try RedisStore(
+                    RedisConfiguration(url: "redis://\(proxy.address)" + Self.timeouts),
+                    clock: ManualClock().leaseClock
+                )
+                let handshake = proxy.when(.holdReply) { $0.name == "HELLO" }
+                try await closing(LockService.quiet(store)) { client in
+                    async let first = client.lock("job").acquire().release()
+                    try await handshake.happened()
+                    try await waitUntil("the check in the handshake") { try await server.calls("evalsha") == 1 }
+                    handshake.letGo()
+                    _ = try await first
+                    for _ in 0..<3 { try await client.lock("job").acquire().release() }
                 }
-                #expect(marks == HashSlot.all.count)
+                #expect(try await server.calls("evalsha") + server.calls("eval") == 1 + 4 * 2)
             }
         }
     }
+}
 
-    @Test func `In a cluster one request replaces all marks from before the start`() async throws {
-        try await TestRedisCluster.withPrimaries(1) { cluster in
-            let forEachMark = "local count = 0 for _, key in ipairs(redis.call('KEYS', 'dlock-restart*')) do"
-            let makeOld = "if redis.call('GETSET', key, '1') ~= '1' then count = count + 1 end end return count"
-            for _ in 1...2 {
-                try await closing(try client(cluster.url, grace: "1h")) { client in
-                    let lease = try await client.lock("job").tryAcquire()
-                    #expect(lease == nil)
-                }
-                let newMarks = try await cluster.servers[0].command(["EVAL", "\(forEachMark) \(makeOld)", "0"])
-                #expect(newMarks.number == HashSlot.all.count)
-            }
-        }
-    }
-
-    @Test(arguments: [
-        "redis://db?restart-grace=0s", "redis://db?restart-grace=2d", "redis://db?restart-grace=soon",
-        "redis+cluster://db?restart-grace=30s&prefix=%7Bapp",
-    ])
-    func `An unusable restart-grace in a URL is refused`(_ url: String) {
-        let error = #expect(throws: LockError.self) { try RedisConfiguration(url: url) }
-        #expect(error?.description.contains("restart-grace") == true)
+extension TestRedisServer {
+    /// Evicts all keys that the policy allows, and has room again afterwards.
+    func evictAll() async throws {
+        let before = try await info("evicted_keys")
+        try await must("CONFIG", "SET", "maxmemory", "1")
+        try await waitUntil("an eviction") { try await info("evicted_keys") != before }
+        try await must("CONFIG", "SET", "maxmemory", "1gb")
     }
 }

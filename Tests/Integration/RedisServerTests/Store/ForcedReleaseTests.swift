@@ -111,4 +111,18 @@ import Testing
             try await expectForcedReleaseOfKilledProcess(at: server.url) { try RedisStore(server.url) }
         }
     }
+
+    @Test(arguments: [
+        ["RPUSH", "job", "a"], ["SET", "job", "a"], ["HSET", "job", "user", "a"], ["ZADD", "job", "1", "a"],
+    ])
+    func `A forced release leaves a key that cannot be a lock`(_ command: [String]) async throws {
+        try await TestRedisServer.with { server in
+            try await server.command(command)
+            if command[0] != "SET" { try await server.must("EXPIRE", "job", "900") }
+            _ = try await closing(LockService(try RedisStore(server.url))) { client in
+                await expectError("invalid", saying: "DEL") { try await client.forceRelease("job") }
+            }
+            #expect(try await server.command(["EXISTS", "job"]) == .integer(1))
+        }
+    }
 }

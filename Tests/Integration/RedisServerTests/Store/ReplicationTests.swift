@@ -14,7 +14,7 @@ import Testing
         ttl: Duration = longLease,
         connectWait: Duration = .seconds(30)
     ) throws -> LockService {
-        var configuration = try RedisConfiguration(url: "redis://127.0.0.1:\(port)")
+        var configuration = try RedisConfiguration(url: "redis://127.0.0.1:\(port)?restart-grace=off")
         configuration.requiredReplicas = 1
         configuration.replicaTimeout = .milliseconds(300)
         configuration.connectWait = connectWait

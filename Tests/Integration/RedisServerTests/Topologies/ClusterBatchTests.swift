@@ -18,7 +18,7 @@ import Testing
         despite fault: (_ letGo: () -> Void) async throws -> Void
     ) async throws {
         try await TopologyProxies.with(cluster) { proxies in
-            let store = try proxies.store(cluster.url)
+            let store = try proxies.store(cluster.url + TestRedisServer.noPause)
             try await closing(LockService.quiet(store)) { _ in
                 let primary = try await cluster.primary(of: Self.tag)
                 let script = mode == .exclusive ? Script.free : .share

@@ -92,7 +92,7 @@ import Testing
     @Test func `A slot that is half moved holds up its own names only, and its waiters keep their places`() async throws
     {
         try await TestRedisCluster.with { cluster in
-            try await cluster.withClients(3, query: "?timeout=3s") { clients in
+            try await cluster.withClients(3, query: "?timeout=3s&restart-grace=off") { clients in
                 let lease = try await clients[0].acquire("job", ttl: Self.ttl)
                 let line = ServingLine("job", timeout: waitTimeout)
                 for number in 0..<4 { try await line.join(clients[1 + number % 2], number, ttl: Self.ttl) }
@@ -156,7 +156,7 @@ import Testing
 
     @Test func `A frozen node costs only its own leases, and one that has lost its data is noticed`() async throws {
         try await TestRedisCluster.with { cluster in
-            try await cluster.withClients(1, query: "?timeout=100s") { clients in
+            try await cluster.withClients(1, query: "?timeout=100s&restart-grace=off") { clients in
                 let frozen = try await cluster.primary(of: "job-0")
                 var (own, others): ([Lease], [Lease]) = ([], [])
                 for name in Self.names {
@@ -206,7 +206,7 @@ import Testing
     {
         try await TestRedisCluster.with(kind) { cluster in
             try await TopologyProxies.with(cluster) { proxies in
-                let store = try proxies.store(cluster.url + "?timeout=60s")
+                let store = try proxies.store(cluster.url + "?timeout=60s&restart-grace=off")
                 try await closing(LockService.quiet(store)) { client in
                     let (source, target) = try await (cluster.primary(of: "job"), cluster.otherPrimary(than: "job"))
                     var neighbor = ""

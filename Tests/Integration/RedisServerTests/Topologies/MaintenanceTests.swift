@@ -9,19 +9,6 @@ import Testing
 @Suite struct MaintenanceTests {
     static let kinds = sized([ServerKind.system], soak: ServerKind.allCases)
 
-    @Test(arguments: kinds, sized(["?replicas=1"], soak: ["?replicas=1", ""]))
-    func `A planned Sentinel failover loses no lock`(_ kind: ServerKind, query: String) async throws {
-        try await TestSentinels.with(kind) { group in
-            try await group.useStockTimes()
-            let former = try await group.primary(of: "")
-            try await MaintenanceLoad.run(on: group.url + query) {
-                try await FailoverScript.failOver(group)
-                #expect(try await former.info("role") == "slave")
-                try await group.successor(of: former, for: "")
-            }
-        }
-    }
-
     @Test func `A manual failover in a cluster loses no lock`() async throws {
         try await TestRedisCluster.with { cluster in
             try await MaintenanceLoad.run(on: cluster.url) { try await cluster.failOver("contended-0") }

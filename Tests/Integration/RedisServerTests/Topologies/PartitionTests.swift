@@ -9,21 +9,23 @@ import Testing
     /// The first primary of a cluster has this name.
     private static let name = "b"
 
+    /// The lease is longer than the grace, and the stale primary would renew it. A node of a cluster would stop by itself
+    /// only after its timeout, which stays long.
     @Test(arguments: TopologyKind.allCases)
-    func `With replicas=1 the holder beside a stale primary stops before another one begins`(_ kind: TopologyKind)
-        async throws
-    {
+    func `The holder beside a stale primary stops before another one begins`(_ kind: TopologyKind) async throws {
         guard let machine = try await blocking({ NetworkNamespace() }) else { try skipTest("needs root, and ip") }
         try await kind.with(firstPrimaryOn: machine) { servers in
-            let inside = try await ProbeProcess(servers.url + "?replicas=1", on: machine)
-            let outside = try await ProbeProcess(servers.url)
+            let inside = try await ProbeProcess(servers.url + "?restart-grace=9s", on: machine)
+            let outside = try await ProbeProcess(servers.url + "?restart-grace=9s")
             let stale = try await servers.primary(of: Self.name)
-            let first = try await inside.work("first", under: "\(Self.name) 9000")
+            let first = try await inside.work("first", under: "\(Self.name) 600000")
             try await outside.queue("second", for: "\(Self.name) 9000")
             try await servers.setDownAfter(milliseconds: 2_000)
+            if kind == .cluster { try await stale.must("CONFIG", "SET", "cluster-node-timeout", "600000") }
             try await machine.setPlugged(false)
+            // The new primary lacks the lock, as if it had lagged.
+            try await servers.successor(of: stale, for: Self.name).must("DEL", Self.name)
             inside.send("acquire other {\(Self.name)}other 9000 3000")
-            try await servers.successor(of: stale, for: Self.name)
             let grant = try await outside.expect("granted second ").compactMap { Int($0) }
             try await inside.expect("lost first ")
             #expect(try #require(inside.lastWork("first")) < grant[1])
@@ -31,6 +33,7 @@ import Testing
             try await inside.expect("failed other ")
 
             try await machine.setPlugged(true)
+            try await servers.setDownAfter(milliseconds: 2_000)
             try await outside.release("second")
             inside.send("acquire third \(Self.name) 9000")
             let third = try await inside.granted("third")

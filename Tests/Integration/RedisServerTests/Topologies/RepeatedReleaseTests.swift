@@ -16,7 +16,9 @@ import Testing
         async throws
     {
         try await TestRedisServer.withPair { primary, replica in
-            try await closing(LockService.quiet(try RedisStore("redis://\(primary.address),\(replica.address)"))) {
+            try await closing(
+                LockService.quiet(try RedisStore("redis://\(primary.address),\(replica.address)?restart-grace=off"))
+            ) {
                 client in
                 let held = try await client.acquire("held", ttl: Self.ttl)
                 let leases = [

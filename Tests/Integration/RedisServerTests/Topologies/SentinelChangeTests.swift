@@ -16,7 +16,11 @@ import Testing
     /// No lease ends within a test.
     private static let ttl = longLease
 
-    private func withClient(_ addresses: [String], query: String = "", _ body: (LockService) async throws -> Void)
+    private func withClient(
+        _ addresses: [String],
+        query: String = TestRedisServer.noPause,
+        _ body: (LockService) async throws -> Void
+    )
         async throws
     {
         let url = "redis+sentinel://\(addresses.joined(separator: ","))/main\(query)"

@@ -65,7 +65,7 @@ import Testing
         try await TestSentinels.with { group in
             try await TopologyProxies.with(group) { proxies in
                 let stale = try await group.primary(of: "job")
-                let urls = [group.url, group.url + "?replicas=1&replica-timeout=200ms"]
+                let urls = ["", "&replicas=1&replica-timeout=200ms"].map { group.url + TestRedisServer.noPause + $0 }
                 try await closing(all: urls.map { LockService.quiet(try proxies.store($0)) }) { clients in
                     for client in clients { try await client.warmUp() }
                     for sentinel in group.sentinels { try proxies.before(sentinel).stall() }
@@ -75,7 +75,7 @@ import Testing
                     try await waitUntil("a primary without replicas") {
                         try await stale.info("connected_slaves") == "0"
                     }
-                    // Without `replicas=1`, the stale primary grants a lock that the new one does not know.
+                    // Without a restart grace and `replicas=1`, the stale primary grants a lock that the new one does not know.
                     let doomed = try await clients[0].acquire("job", ttl: longLease)
                     #expect(try await fresh.command(["EXISTS", "job"]) == .integer(0))
                     await expectError("storeFailed", saying: "0 of 1 required replicas") {
@@ -95,8 +95,8 @@ import Testing
     }
 
     /// A client learns of the other sentinels from the one in its URL. To find the primary it needs replies from a
-    /// majority; once it is connected, it needs none.
-    @Test func `One sentinel in the URL is enough, a minority is not, and a connection outlasts all of them`()
+    /// majority, and so it does for each grant.
+    @Test func `One sentinel in the URL is enough, and a minority is not`()
         async throws
     {
         try await TestSentinels.with { group in
@@ -110,7 +110,14 @@ import Testing
                     try await clients[2].lock("job").acquire(timeout: .seconds(6))
                 }
                 try await group.sentinels[0].kill()
-                try await clients[0].lock("job").expectFree()
+                try await waitUntil("a refusal") {
+                    do {
+                        try await clients[0].lock("job").tryAcquire()?.release()
+                        return false
+                    } catch {
+                        return "\(error)".contains("no majority")
+                    }
+                }
             }
         }
     }
@@ -180,7 +187,8 @@ import Testing
         try await TestSentinels.with { group in
             try await TopologyProxies.with(group) { proxies in
                 // The timeout is so long that it cannot be what ends the silent connections.
-                try await closing(LockService.quiet(try proxies.store(group.url + "?timeout=10m"))) { client in
+                try await closing(LockService.quiet(try proxies.store(group.url + "?timeout=10m&restart-grace=off"))) {
+                    client in
                     try await client.warmUp()
                     let silences = try group.sentinels.map { sentinel in
                         try proxies.before(sentinel).when(.holdRequest) { $0.name == "SENTINEL" }

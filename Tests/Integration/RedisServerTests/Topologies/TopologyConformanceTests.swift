@@ -16,6 +16,7 @@ import Testing
                     if index >= 3 { await group.next() }
                     group.addTask {
                         await #expect(throws: Never.self, "\(check)") {
+                            try await servers.markAsOld(prefix: "c\(index):")
                             try await Self.run(check, on: servers, at: "\(servers.url)?prefix=c\(index):")
                         }
                     }

@@ -22,7 +22,7 @@ extension FuzzTarget {
         for value in values.prefix(8) { try readAll(value) }
         let handshake = try Handshake(configuration: RedisConfiguration(), purpose: .scripts(channel: "dlock:1"))
         _ = try? handshake.evaluate(values)
-        _ = try? SentinelReport(Array(values.prefix(4)))
+        _ = try? SentinelReport(Array(values.prefix(5)))
     }
 
     private static func readAll(_ value: RESPValue) throws {

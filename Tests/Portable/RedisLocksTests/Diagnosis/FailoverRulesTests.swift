@@ -11,13 +11,14 @@ import Testing
 @Suite struct FailoverRulesTests {
     private static let url = "redis+sentinel://s1,s2,s3/main"
 
-    private func findings(replicas count: Int, required: Int, canWait: Bool = true, lacksConfig: Bool = false) throws
+    private func findings(replicas count: Int, required: Int, lacksConfig: Bool = false) throws
         -> [Finding]
     {
         var facts = ServerFacts()
-        (facts.fields, facts.lacksConfig) = (["connected_slaves": "\(count)"], lacksConfig)
+        facts.fields = ["connected_slaves": "\(count)"]
+        if lacksConfig { facts.configRefusal = RESPError(text: "ERR unknown command 'CONFIG'") }
         let configuration = try RedisConfiguration(url: "\(Self.url)?replicas=\(required)")
-        return FailoverRules(primary: facts, configuration: configuration, canWait: canWait).findings
+        return FailoverRules(primary: facts, configuration: configuration).findings
     }
 
     @Test(arguments: 0...4, 0...4)
@@ -25,20 +26,19 @@ import Testing
         throws
     {
         let first = try findings(replicas: count, required: required)
-        #expect(first.problems.isEmpty == (required > 0 && count > required))
+        #expect(first.problems.isEmpty == (count > required))
         for finding in first where finding.verdict != .ok {
             let remedy = try #require(finding.remedy)
             let ways = remedy.split(separator: ", or ").filter { !$0.contains("remove replicas=") }
             for way in ways {
-                let newCount = way.firstMatch(of: /Give the primary (\d+)/).flatMap { Int($0.1) } ?? count
+                let newCount = way.firstMatch(of: /Give the primary (\d+|a)/).map { Int($0.1) ?? 1 } ?? count
                 let newRequired = way.firstMatch(of: /replicas=(\d+)/).flatMap { Int($0.1) } ?? required
                 #expect(try findings(replicas: newCount, required: newRequired).problems == [], "\(way)")
             }
         }
     }
 
-    @Test func `A diagnosis reports that replicas need WAIT, and that sentinels need CONFIG`() throws {
-        #expect(try findings(replicas: 2, required: 0, canWait: false).remedy("replicas").contains("needs WAIT"))
+    @Test func `A diagnosis reports that sentinels need CONFIG`() throws {
         try findings(replicas: 2, required: 1, lacksConfig: true).expect(.warning, "failover", saying: "CONFIG")
     }
 
@@ -46,16 +46,16 @@ import Testing
     @Test(arguments: [1_010, 30_000, 100_000] as [Int64])
     func `The lease that is advised outlasts a failover`(_ silence: Int64) throws {
         func finding(_ seconds: Int) throws -> Finding {
-            LeaseRules(try RedisConfiguration(url: Self.url), ttl: .seconds(seconds))
+            LeaseRules(try RedisConfiguration(url: Self.url + "?restart-grace=\(seconds)s"), ttl: .seconds(seconds))
                 .failover(after: silence, setting: "down-after-milliseconds", right: "")
         }
         let advised = try #require(try finding(1).remedy?.firstMatch(of: /of (\d+) s or more/).flatMap { Int($0.1) })
         #expect(try finding(advised).verdict == .ok && finding(advised - 1).verdict == .warning)
     }
 
-    /// `restart-grace` is the time for which a restarted server grants no locks, and it limits the length of leases.
+    /// `restart-grace` is the time for which a restarted server grants no locks, and the longest outage that a holder outlasts.
     @Test(arguments: [("30s", true), ("60s", false)])
-    func `The advice of a lease that restart-grace refuses says to raise the grace`(_ grace: String, _ isShort: Bool)
+    func `The advice of a lease beyond restart-grace says to raise the grace`(_ grace: String, _ isShort: Bool)
         throws
     {
         let configuration = try RedisConfiguration(url: "\(Self.url)?restart-grace=\(grace)")

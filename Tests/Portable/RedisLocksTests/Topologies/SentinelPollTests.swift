@@ -116,7 +116,7 @@ import Testing
         let entries = peers.map { RESPValue.map(["runid", $0, "ip", $1, "port", "\($2)"].map(RESPValue.text)) }
         let replies: [RESPValue] = [
             .array([.text("old"), .text("1")]), id.map(RESPValue.text) ?? .error(RESPError(text: "NOPERM no")),
-            .array(entries), .null,
+            .array(entries), .null, .null,
         ]
         return try SentinelReport(replies, AnnouncementRule(allowsLoopback: false))
     }

@@ -7,7 +7,12 @@ extension FakeCommand {
                 return .array([.text("\(time / 1_000_000)"), .text("\(time % 1_000_000)")])
             },
             FakeCommand("info", -1, .whileLoading) { call in
-                .text(call.option(1) == "server" ? call.instance.serverInformation : call.instance.information)
+                switch call.option(1) {
+                case "server": .text(call.instance.serverInformation)
+                case "commandstats": .text(call.instance.commandStatistics)
+                case "crdt": .text("")
+                default: .text(call.instance.information)
+                }
             },
             FakeCommand("wait", 3, [.whileBusy, .notInScripts]) { call in
                 guard call.instance.primary == nil else {

@@ -30,12 +30,18 @@ extension FakeInstance {
             serverInformation, "# Clients",
             "connected_clients:\(connections.count)", "# Replication", "role:\(primary == nil ? "master" : "slave")",
             "connected_slaves:\(redis.replicas(of: self).count)", "master_replid:\(history.current)",
-            "master_replid2:\(history.former)", "master_repl_offset:\(redis.offset(of: self))", "",
+            "master_replid2:\(history.former)", "master_repl_offset:\(redis.offset(of: self))",
+            "# Persistence", "aof_enabled:1", "# Memory", "maxmemory:\(redis.options.canEvict ? 1 << 30 : 0)",
+            "maxmemory_policy:volatile-lru", "# Stats", "evicted_keys:\(evictedKeys)", "",
         ].joined(separator: "\r\n")
     }
 
+    /// The reply to INFO COMMANDSTATS.
+    var commandStatistics: String { "# Commandstats\r\n" + (hasFlushed ? "cmdstat_flushall:calls=1\r\n" : "") }
+
     /// Removes all keys.
     func flushAll() {
+        hasFlushed = true
         running.changes += keyspace.keys.map { FakeKeyspace.Change(key: $0, entry: nil) }
         keyspace.replaceAll()
         changes += 1
@@ -44,6 +50,12 @@ extension FakeInstance {
 
     /// Removes a key for lack of memory.
     func evict(_ key: [UInt8]) {
+        evictedKeys += 1
+        drop(key)
+    }
+
+    /// Removes a key without a command.
+    func drop(_ key: [UInt8]) {
         setClock()
         keyspace.drop(key)
         finish(nil)

@@ -21,6 +21,9 @@ final class FakeInstance {
     /// When the process has started, in seconds of its wall clock.
     var startTime: Int64 = 0
     var startCount = 0
+    /// These two count since the start.
+    var evictedKeys = 0
+    var hasFlushed = false
     /// The server that this one follows; `nil` for a primary.
     var primary: Int?
     /// What it knows, if it is a sentinel.

@@ -20,6 +20,8 @@ struct FakeOptions {
     var isReplyFirst = false
     /// Whether a server without memory refuses subscriptions, as Redis 8.8 does.
     var refusesSubscriptionsWhenFull = false
+    /// Whether the servers show a memory limit, and a policy that evicts.
+    var canEvict = false
     /// What servers put in the place of a script, by the SHA-1 of that script.
     var replacements: [String: String] = [:]
     /// Whether replicas confirm what they do not have: a deliberate mistake.

@@ -85,6 +85,7 @@ extension FakeRedis {
         replication[server].pending = []
         instance.setClock()
         heads[group(of: instance)] = server
+        promotions += 1
         onPromotion?(instance)
     }
 
@@ -124,6 +125,7 @@ extension FakeRedis {
         instance.isRunning = true
         instance.startTime = instance.wallMicroseconds / 1_000_000
         instance.startCount += 1
+        (instance.evictedKeys, instance.hasFlushed) = (0, false)
         instance.forgetScripts()
         instance.tracking.clear()
         if let primary = instance.primary {

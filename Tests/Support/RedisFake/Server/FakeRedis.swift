@@ -32,6 +32,7 @@ final class FakeRedis {
     private var lastHistory = 0
     /// The server of each replication group that has become a primary last.
     var heads: [Int]
+    var promotions = 0
     var cluster = FakeCluster()
     /// Called when a replica has become a primary.
     var onPromotion: ((FakeInstance) -> Void)?

@@ -9,6 +9,8 @@ struct FakeSentinel {
 
     /// The server that it calls the primary; `nil` after `SENTINEL REMOVE`.
     var primary: Int? = 0
+    /// The number of failovers that it knows of.
+    var epoch = 0
     /// Whether it reports TILT mode, in which a real sentinel distrusts its own timing.
     var isTilted = false
     /// Whether it learns of a new primary from an operator (`SENTINEL REMOVE`, `SENTINEL MONITOR`), and not by a
@@ -20,6 +22,7 @@ extension FakeInstance {
     /// Updates this sentinel to the current primary, and notifies its clients if the primary has changed.
     func learnPrimary() {
         guard let former = sentinel?.primary, former != redis.heads[0] else { return }
+        sentinel?.epoch = redis.promotions
         guard sentinel?.hasOperator == false else { return monitor(redis.heads[0]) }
         sentinel?.primary = redis.heads[0]
         let text = "\(FakeSentinel.primaryName) s\(former) 6379 s\(redis.heads[0]) 6379"
@@ -44,8 +47,13 @@ extension FakeCommand {
             case "get-master-addr-by-name":
                 guard isWatched, let primary = sentinel.primary else { return .null }
                 return .array([.text("s\(primary)"), .text("6379")])
-            case "sentinels" where !isWatched, "remove" where !isWatched:
+            case "sentinels" where !isWatched, "remove" where !isWatched, "master" where !isWatched,
+                "replicas" where !isWatched:
                 throw FakeRefusal("ERR No such master with that name")
+            case "master": return .map(["flags", "master", "config-epoch", "\(sentinel.epoch)"].map { .text($0) })
+            case "replicas":
+                let replicas = call.instance.redis.members(of: 0).filter { $0.index != sentinel.primary }
+                return .array(replicas.map { .map([.text("flags"), .text($0.isRunning ? "slave" : "s_down,slave")]) })
             case "remove":
                 call.instance.sentinel?.primary = nil
                 return .ok

@@ -46,10 +46,8 @@ final class RedisChecker: SimulationChecker {
     private var revived: Set<String> = []
     /// The owners whose locks an emptied server has had. They still exclude the clients with a restart grace.
     private var forgotten: Set<String> = []
-    /// When a server last lost all its data.
-    private(set) var lastEmptying: Int64?
-    /// When a server last crashed that had only a snapshot.
-    private(set) var lastRollback: Int64?
+    /// When a server last lost locks in a way that the restart grace covers.
+    private(set) var lastLoss: Int64?
     /// How many calls of a script have served several requests.
     private(set) var batches = 0
 
@@ -185,22 +183,28 @@ final class RedisChecker: SimulationChecker {
         record(.orderLost)
     }
 
-    /// A server is about to lose all its data. With a restart grace that excuses no second holder.
+    /// A server is about to lose all its data.
     func serverIsEmptied() {
-        lastEmptying = simulation.now
-        let isGuarded = conditions.restartGrace != nil || simulation.flaw == .noRestartGrace
+        locksMayBeLost()
+        if isGuarded { notesAreLost() }
+    }
+
+    private var isGuarded: Bool { conditions.restartGrace != nil || simulation.flaw == .noRestartGrace }
+
+    /// A server may be about to lose locks, by a restart, a failover or an eviction. With a restart grace that excuses no
+    /// second holder.
+    func locksMayBeLost() {
+        lastLoss = simulation.now
         guard isGuarded else { return forgiveAll() }
         for name in conditions.names {
             forgotten.formUnion((seen[name] ?? [:]).keys)
             for server in simulation.redis.instances { forgotten.formUnion(holders(of: name, on: server).map(\.owner)) }
         }
-        notesAreLost()
         record(.orderLost)
     }
 
     /// A server is about to lose all changes since a snapshot.
     func serverIsRolledBack(to snapshotTime: Int64) {
-        lastRollback = simulation.now
         take(.rolledBack(snapshotTime...simulation.now))
         serverIsEmptied()
     }
@@ -208,13 +212,6 @@ final class RedisChecker: SimulationChecker {
     /// The holders in a snapshot are back without a grant.
     func snapshotIsLoaded(on server: FakeInstance) {
         for name in conditions.names { revived.formUnion(holders(of: name, on: server).map(\.owner)) }
-    }
-
-    /// What was granted of some locks until now promises nothing.
-    func forgiveLocks(where isAffected: (String) -> Bool) {
-        for name in conditions.names where isAffected(name) { forgive(name) }
-        let names = WorkloadCall.Kind.allCases.flatMap(\.names)
-        take(.locksLost(names.filter(isAffected), at: simulation.now))
     }
 
     // MARK: Events

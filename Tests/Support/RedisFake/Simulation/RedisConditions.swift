@@ -21,8 +21,6 @@ struct RedisConditions: SimulationConditions {
     var isMixed = false
     /// The requests of a burst travel in batches.
     var hasBursts = false
-    /// The slots of a cluster that a client marks when it meets a restart grace. All would take too long.
-    var markedSlots = 0..<2
     /// Without troubles: how long at most a lock is without a user who relies on it, while claims wait for
     /// it.
     let handOverLimit: Duration
@@ -33,9 +31,11 @@ struct RedisConditions: SimulationConditions {
 
     var restartGrace: Duration? { configuration.restartGrace }
 
-    /// As short as the leases allow. The workload detaches some for twice the usual time.
+    /// Shorter than some leases: the workload detaches some for twice the usual time.
     mutating func enableRestartGrace(hasWorkload: Bool) {
-        configuration.restartGrace = leaseTime * (hasWorkload ? 2 : 1)
+        configuration.restartGrace = leaseTime
+        // The workload's detached leases would be refused. Its notes then stay, and are never evicted.
+        servers.canEvict = has(.evictions) && !hasWorkload
     }
 
     /// Whether servers lose what they have acknowledged.
@@ -49,7 +49,10 @@ struct RedisConditions: SimulationConditions {
 
     /// How much later a user gets a grant because replicas confirm it. The first one takes five round trips: a second
     /// connection, `HELLO`, `EVALSHA`, `EVAL` and `WAIT`.
-    var confirmationLimit: Duration { isReplicated ? latency * 10 : .zero }
+    var confirmationLimit: Duration { (isReplicated ? latency * 10 : .zero) + (pollsMajority ? latency * 12 : .zero) }
+
+    /// Whether a grant may have to wait for a poll, and for the connections that it needs.
+    private var pollsMajority: Bool { restartGrace != nil && servers.topology != .group }
 
     /// For people.
     var description: String {
@@ -67,12 +70,13 @@ extension RedisConditions {
     /// Draws the conditions; where a flaw is one of replicas, there are some.
     init(from random: inout SeededGenerator, flaw: RedisFlaw?) {
         let needsReplicas = flaw == .falseConfirmation
-        let hasReplica = Int.random(in: 0..<10, using: &random) < 3 || needsReplicas
+        let hasReplica = Int.random(in: 0..<10, using: &random) < 3 || needsReplicas || flaw == .unnoticedPromotion
         var servers = FakeOptions(servers: hasReplica ? 2 : 1)
         servers.isReplyFirst = Bool.random(using: &random)
         servers.replacements = flaw?.replacements ?? [:]
         servers.confirmsFalsely = flaw == .falseConfirmation
         var configuration = RedisConfiguration(addresses: Self.addresses(of: servers))
+        configuration.restartGrace = nil
         configuration.requestTimeout = Self.one(of: [.milliseconds(400), .seconds(1), .seconds(5)], &random)
         configuration.connectTimeout = Self.one(of: [.milliseconds(400), .seconds(5)], &random)
         if servers.servers > 1, Bool.random(using: &random) || needsReplicas {
@@ -99,6 +103,11 @@ extension RedisConditions {
         leaseTime = ttl
         handOverLimit = ttl / 5 + latency * 6
         isMixed = Bool.random(using: &random)
+        if let trouble = flaw?.unnoticedLoss {
+            troubles = Set(trouble.map(\.rawValue))
+            self.configuration.requiredReplicas = 0
+            enableRestartGrace(hasWorkload: false)
+        }
         // The flaws are those of scripts and users, and the same in each topology.
         if flaw == nil { become(Self.one(of: FakeOptions.Topology.allCases, &random), &random) }
     }
@@ -132,6 +141,7 @@ extension RedisConditions {
         servers.replacements = flaw?.replacements ?? [:]
         servers.confirmsFalsely = flaw == .falseConfirmation
         var configuration = RedisConfiguration(addresses: Self.addresses(of: servers))
+        configuration.restartGrace = nil
         configuration.requestTimeout = .seconds(1)
         configuration.connectTimeout = .seconds(1)
         configuration.requiredReplicas = replicas

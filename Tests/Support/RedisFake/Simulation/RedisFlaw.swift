@@ -51,6 +51,22 @@ enum RedisFlaw: String, CaseIterable {
     case falseConfirmation
     /// Clients without a restart grace are expected to survive a restart without data.
     case noRestartGrace
+    /// The check does not notice that the server has restarted.
+    case unnoticedRestart
+    /// The check does not notice that a replica has taken over.
+    case unnoticedPromotion
+    /// A grant does not look for evictions since the last check.
+    case unnoticedEviction
+
+    /// The troubles in which a flaw of the restart grace shows.
+    var unnoticedLoss: [RedisTrouble]? {
+        switch self {
+        case .unnoticedRestart: [.losses]
+        case .unnoticedPromotion: [.lags, .failovers]
+        case .unnoticedEviction: [.evictions]
+        default: nil
+        }
+    }
 
     /// The seed with which the search begins, so that it does not take long: it showed the flaw when this was written.
     /// After a change of the protocol a seed can give another run; the search then takes longer, and finds a later
@@ -146,6 +162,15 @@ enum RedisFlaw: String, CaseIterable {
             [("queue, digits(queued_at), owner)", "queue, '0', owner)"), ("'NX', queued_at,", "'NX', '0',")]
         case .mixedAnswers:
             [("replies[#replies + 1] = undone[at] or done", "table.insert(replies, 1, undone[at] or done)")]
+        case .unnoticedRestart: [("return { now - lost,", "return { now,")]
+        case .unnoticedPromotion:
+            [
+                (
+                    "return { now - lost,",
+                    "return { (cause == 'failover' or cause == 'replacement') and now or now - lost,"
+                )
+            ]
+        case .unnoticedEviction: [("~= checked then", "== nil then")]
         case .slowClock, .carriesOn, .keepsForEver, .deaf, .droppedReply, .falseConfirmation, .noRestartGrace: []
         }
     }

@@ -24,7 +24,7 @@ final class RedisProcess: StoreProcess {
             executor: EventLoopExecutor(parts.eventLoop),
             dialer: parts.dialer
         )
-        store = RedisStore(conditions.configuration, on: platform, markedSlots: conditions.markedSlots)
+        store = RedisStore(conditions.configuration, on: platform)
         super.init(simulation, parts, servers: conditions.servers.servers, store: store, ttl: conditions.leaseTime)
     }
 

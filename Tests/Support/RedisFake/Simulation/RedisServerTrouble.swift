@@ -90,7 +90,9 @@ struct RedisServerTrouble {
         if simulation.conditions.isReplicated, !lacksMovedKeys {
             simulation.checker.orderIsLost()
         } else {
-            simulation.checker.forgiveAll()
+            simulation.checker.locksMayBeLost()
+            // Only the replicas of its former primary have confirmed the notes of a slot that has just moved.
+            if lacksMovedKeys, simulation.migrationStart > 0 { simulation.checker.notesAreLost() }
         }
         if isGraceful, mayBeStale, simulation.chance(60) { return supersede(primary, by: replica, for: duration) }
         if isGraceful {
@@ -171,7 +173,7 @@ struct RedisServerTrouble {
         server.setClock()
         guard let key = simulation.choice(server.keyspace.keys) else { return }
         simulation.note("\(key.wordText) is evicted")
-        simulation.checker.forgiveAll()
+        if redis.options.canEvict { simulation.checker.locksMayBeLost() } else { simulation.checker.forgiveAll() }
         server.evict(key)
     }
 

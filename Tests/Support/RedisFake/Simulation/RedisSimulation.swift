@@ -10,8 +10,6 @@ final class RedisSimulation: StoreSimulation, SeededSimulation {
     let setup: SimulationPlan<RedisConditions>
     let redis: FakeRedis
     private lazy var ownChecker = RedisChecker(self)
-    /// The marks of the restart grace that requests have named.
-    private var marks: Set<[UInt8]> = []
     /// When a slot last began to move.
     var migrationStart: Int64 = 0
 
@@ -27,11 +25,8 @@ final class RedisSimulation: StoreSimulation, SeededSimulation {
     /// runs.
     var hasSnapshots: Bool { flaw == nil && plannedRun.seed % 5 == 4 }
 
-    /// When a server crashed that had only a snapshot, if the holders that it has lost may still work.
-    var recentRollback: Int64? {
-        guard let grace = conditions.restartGrace, let crash = checker.lastRollback else { return nil }
-        return now - crash <= grace.nanoseconds ? crash : nil
-    }
+    /// Whether a server may have lost holders that still work.
+    var hasRecentLoss: Bool { delay(after: checker.lastLoss) > .zero }
 
     override func addProcess() { _ = RedisProcess(self) }
 
@@ -49,12 +44,12 @@ final class RedisSimulation: StoreSimulation, SeededSimulation {
     /// A clock that is set back makes all leases so much longer.
     override var aftermath: Duration { .microseconds(-redis.instances[0].clockError) + migrationDelay }
 
-    /// As docs/stores/redis-failures.md asks: after a loss of data, an operator waits for the grace before finishing
-    /// the move of a slot. Its mark may be on the other node.
-    var migrationDelay: Duration {
-        guard redis.cluster.migration != nil, let grace = conditions.restartGrace,
-            let loss = checker.lastEmptying, loss >= migrationStart
-        else { return .zero }
+    /// As docs/stores/redis-failures.md asks: after a loss of data, an operator waits for the grace before moving a
+    /// slot. The other node does not pause.
+    var migrationDelay: Duration { redis.cluster.migration == nil ? .zero : delay(after: checker.lastLoss) }
+
+    private func delay(after loss: Int64?) -> Duration {
+        guard let grace = conditions.restartGrace, let loss else { return .zero }
         return max(grace - .nanoseconds(now - loss), .zero)
     }
 
@@ -79,15 +74,9 @@ final class RedisSimulation: StoreSimulation, SeededSimulation {
     override func keepsNext() -> Bool { chance(4) }
 
     override func run() {
-        redis.onCommand = { [unowned self] words, connection in
-            provideMark(for: words)
-            checker.serving(words, connection)
-        }
+        redis.onCommand = { [unowned self] in checker.serving($0, $1) }
         redis.tampering = { [unowned self] reply, words, _ in self.reply(to: words, reply) }
-        redis.onPromotion = { [unowned self] replica in
-            if hasSnapshots { excuseOldMarks(on: replica) }
-            TopologyChaos(simulation: self).announceFailover()
-        }
+        redis.onPromotion = { [unowned self] _ in TopologyChaos(simulation: self).announceFailover() }
         if conditions.servers.topology == .cluster {
             redis.onPublish = { [unowned self] in TopologyChaos(simulation: self).copy($0, on: $1, from: $2) }
         }
@@ -98,31 +87,6 @@ final class RedisSimulation: StoreSimulation, SeededSimulation {
     }
 
     override var cutsMessages: Bool { true }
-
-    /// The window that docs/stores/redis-failures.md states: a replica takes over with the marks of a snapshot.
-    private func excuseOldMarks(on replica: FakeInstance) {
-        guard let crash = recentRollback else { return }
-        let crashTime = (replica.wallMicroseconds - (now - crash) / 1_000) / 1_000
-        let isClustered = redis.options.topology == .cluster
-        checker.forgiveLocks { name in
-            let slot = isClustered ? FakeCluster.slot(of: .init(word: name)) : nil
-            let mark = LockKeys.restartMark(prefix: "", slot: slot)
-            guard case .string(let time)? = replica.keyspace.peek(mark.bytes)?.value else { return false }
-            return (time.wordNumber ?? .max) <= crashTime
-        }
-    }
-
-    /// Until their first loss of data the servers have had all marks for long. Each is made when it is first needed.
-    private func provideMark(for words: [[UInt8]]) {
-        guard words.suffix(2).contains(where: { $0.starts(with: "grace ".utf8) }), checker.lastEmptying == nil else {
-            return
-        }
-        let mark = words[2 + Int(words[2].wordNumber ?? 0)]
-        guard marks.insert(mark).inserted else { return }
-        let group = redis.options.topology == .cluster ? redis.cluster.owners[FakeCluster.quarter(of: mark)] : 0
-        let entry = FakeEntry(value: .string(.init(word: "0")), expiry: nil)
-        for server in redis.members(of: group) { server.keyspace.apply(FakeKeyspace.Change(key: mark, entry: entry)) }
-    }
 
     private func reply(to words: [[UInt8]], _ reply: FakeReply) -> FakeReply {
         note("s: \(words[0].wordText) \(words.count > 1 ? RedisChecker.scriptName(words) : "") → \(reply.summary)")

@@ -84,10 +84,8 @@ struct TopologyChaos {
     }
 
     private func reshard() {
-        // No slot moves soon after a server has returned to a snapshot, as docs/stores/redis-failures.md asks of
-        // operators. The slot would take along its old mark (the key that records the start of a restart grace), and so
-        // hide the loss of data.
-        guard simulation.recentRollback == nil else { return }
+        // No slot moves soon after a loss of data, as docs/stores/redis-failures.md asks of operators.
+        guard !simulation.hasRecentLoss else { return }
         guard redis.cluster.migration == nil, redis.leaders.count == redis.heads.count,
             let name = simulation.choice(simulation.conditions.names + ["once"])
         else { return }
@@ -97,7 +95,7 @@ struct TopologyChaos {
         simulation.note("the slot of \(name) moves to s\(redis.heads[group])\(isAtomic ? ", at once" : "")")
         // A replica that has taken over may still have keys that its primary had moved away.
         let target = redis.instances[redis.heads[group]]
-        for key in target.keyspace.keys where FakeCluster.quarter(of: key) == quarter { target.evict(key) }
+        for key in target.keyspace.keys where FakeCluster.quarter(of: key) == quarter { target.drop(key) }
         redis.cluster.migration = (quarter, group)
         simulation.migrationStart = simulation.now
         for _ in 0..<(isAtomic ? 20 : 0) { redis.migrateKey() }

@@ -6,7 +6,7 @@ package struct ChaosFault: Sendable {
         case nothing
         /// The servers forget their data, but a restart grace protects the holders. Only jobs can run again.
         case notes
-        /// The same, but the servers return to a snapshot. That also undoes forced releases.
+        /// The servers lose only what need not be durable. That also undoes forced releases.
         case recentChanges
         /// The servers forget locks, or give them away: what was granted before the fault ended promises nothing.
         case everything

@@ -51,7 +51,6 @@ package struct ChaosReport: Sendable, CustomStringConvertible {
             bodies.take(.notesLost(Int64(record.begin)...Int64(record.end)))
         }
         for record in records where record.fault.loss == .recentChanges {
-            bodies.take(.notesLost(Int64(record.begin)...Int64(record.end)))
             bodies.take(.rolledBack(Int64(record.begin)...Int64(record.end)))
         }
         foreignGrants = peers.count

@@ -40,6 +40,7 @@ package final class ChaosRun: Sendable {
     /// - Parameters:
     ///   - places: Where processes run, and the URL of the store there: the processes are given them in turn.
     ///   - options: How long, and what decides.
+    ///   - script: Faults that happen first, each once, with a rest of two leases before it.
     ///   - faults: What happens to servers and to the network. What happens to processes comes by itself.
     ///   - peers: Processes of other libraries, and of `dlock`.
     ///   - remains: What is left in the servers.
@@ -48,6 +49,7 @@ package final class ChaosRun: Sendable {
     package static func run(
         at places: [ChaosPlace],
         _ options: ChaosOptions = ChaosOptions(),
+        script: [ChaosFault] = [],
         faults: [ChaosFault],
         peers: [ChaosPeers] = [],
         remains: () async throws -> [String]
@@ -62,6 +64,10 @@ package final class ChaosRun: Sendable {
         defer { run.state.withLock { $0.records = [] } }
         for _ in 0..<options.processes { try await run.startWorker() }
         try await PeerProcess.begin(peers.flatMap(\.processes))
+        for fault in script {
+            try await Task.sleep(for: options.ttl * 2)
+            try await run.make(fault, lasting: .zero)
+        }
         try await run.disturb()
         let ended = PeerProcess.now
         let failures = await run.calm()
@@ -98,12 +104,16 @@ package final class ChaosRun: Sendable {
             let fault = all[Int.random(in: 0..<all.count, using: &random)]
             let longest = Int.random(in: 0..<4, using: &random) == 0 ? options.ttl * 2 : options.ttl / 3
             let duration = longest * Double.random(in: 0.05...1, using: &random)
-            let begin = PeerProcess.now
-            try await fault.happen(duration)
-            let record = ChaosRecord(fault: fault, begin: begin, end: PeerProcess.now)
-            state.withLock { $0.records.append(record) }
+            try await make(fault, lasting: duration)
             try await rest(&random)
         }
+    }
+
+    private func make(_ fault: ChaosFault, lasting duration: Duration) async throws {
+        let begin = PeerProcess.now
+        try await fault.happen(duration)
+        let record = ChaosRecord(fault: fault, begin: begin, end: PeerProcess.now)
+        state.withLock { $0.records.append(record) }
     }
 
     /// On a busy machine a short run has too few grants to be checked. It then lasts up to `waitTimeout` longer.

@@ -37,7 +37,7 @@ extension RedisScene {
                 isConnected: isConnected,
                 configuration: configuration(ttl),
                 makeStore: { try makeStore(port: $0, timeout: requestTimeout) },
-                other: makeService(try RedisStore(server.url)),
+                other: makeService(try RedisStore(server.url + TestRedisServer.noPause)),
                 body
             )
         }
@@ -48,6 +48,7 @@ extension RedisScene {
         var configuration = try RedisConfiguration(url: "redis://127.0.0.1:\(port)")
         (configuration.requestTimeout, configuration.connectTimeout) = (timeout, timeout)
         configuration.connectWait = .seconds(3)
+        configuration.restartGrace = nil
         return try RedisStore(configuration)
     }
 

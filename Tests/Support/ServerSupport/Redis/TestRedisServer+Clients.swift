@@ -35,6 +35,7 @@ func makeClients(_ count: Int, at ports: Int..., requestTimeout: Duration = .sec
     let quiet = Logger(label: "quiet") { _ in SwiftLogNoOpLogHandler() }
     var store = RedisConfiguration(addresses: ports.map { .host("127.0.0.1", port: $0) })
     (store.requestTimeout, store.connectTimeout) = (requestTimeout, requestTimeout)
+    store.restartGrace = nil
     var service = LockConfiguration()
     service.logger = quiet
     return try (0..<count).map { _ in

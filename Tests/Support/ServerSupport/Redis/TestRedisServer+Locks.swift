@@ -8,7 +8,7 @@ extension TestRedisServer {
     /// which must expire, are none of it.
     func remainsOfLocks() async throws -> [String] {
         var remains: [String] = []
-        for key in try await command(["KEYS", "*"]).items.compactMap(\.text) {
+        for key in try await keys() {
             let expires = try await command(["PTTL", key]).number ?? -2
             if key.hasSuffix(":fence") || key.hasSuffix(":clients"), expires == -1 { remains.append("\(key) for ever") }
             if key.hasSuffix(":clients") {
@@ -25,8 +25,7 @@ extension TestRedisServer {
 
     /// Waits until no lock and no waiter remains. A waiter has to be removed: its keys do not expire meanwhile.
     func waitUntilEmpty() async throws {
-        let keys = try await command(["KEYS", "*"]).items.compactMap(\.text)
-        for key in keys where key.hasSuffix(":queue") || key.hasSuffix(":clients") {
+        for key in try await keys() where key.hasSuffix(":queue") || key.hasSuffix(":clients") {
             try await must("PEXPIRE", key, "900000", "GT")
         }
         try await waitUntil("an empty server") { try await remainsOfLocks().isEmpty }
@@ -67,7 +66,7 @@ extension TestRedisServer {
     /// Checks that these locks are free, and that every key expires.
     func expectClean(_ names: [String], sourceLocation: SourceLocation = #_sourceLocation) async throws {
         for name in names { try await expectFree(name, sourceLocation: sourceLocation) }
-        for key in try await command(["KEYS", "*"]).items.compactMap(\.text) {
+        for key in try await keys() {
             let left = try await command(["PTTL", key]).number
             #expect(left != -1, "\(key) never expires", sourceLocation: sourceLocation)
         }

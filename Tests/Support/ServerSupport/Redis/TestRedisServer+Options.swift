@@ -4,8 +4,12 @@ extension TestRedisServer {
     /// How a server is started.
     struct Options: Sendable {
         enum Persistence: Sendable {
-            /// All data is lost when the server ends.
+            /// All data is lost when the server ends. Clients see an append-only file, so that they accept jobs.
             case none
+            /// It writes nothing to disk, and clients see that.
+            case off
+            /// The stock snapshots, and so also those that clients ask for.
+            case stock
             /// Every write is on disk before its reply is sent; nothing is lost when it is killed.
             case appendOnly
             /// It writes everything down when it is stopped; all is lost when it is killed.
@@ -25,6 +29,8 @@ extension TestRedisServer {
         var port: Int?
         /// The data that the server keeps when it ends.
         var persistence = Persistence.none
+        /// Whether clients take it for a new server, and pause. Otherwise it gets the mark of an old one.
+        var isNew = false
         /// Other arguments, such as `["--maxmemory", "10mb"]`.
         var arguments: [String] = []
         /// The password of the default user, or that of ``user``; the test's own connections use it.
@@ -53,7 +59,7 @@ extension TestRedisServer {
         var words = [
             "--port", "\(port)", "--bind", host, "--unixsocket", socketPath, "--dir", process.dataFolder,
         ]
-        // The stock delay would add 5 s to the start of each replica. `MaintenanceTests` restores it.
+        // The stock delay would add 5 s to the start of each replica.
         words += ["--repl-diskless-sync-delay", "0"]
         // Protected mode refuses clients on another machine, unless the server has a password.
         if options.cable != nil { words += ["--protected-mode", "no"] }
@@ -76,10 +82,12 @@ extension TestRedisServer {
     }
 
     /// The stock snapshots depend on time and load, so a test could not know what a crash loses.
-    /// `RedisSnapshotChaosTests` covers crashes with an old snapshot.
+    /// `RedisDefaultsChaosTests` has them.
     private var persistence: [String] {
         switch options.persistence {
-        case .none: return ["--save", ""]
+        case .none where options.role != .sentinel: return ["--save", "", "--appendonly", "yes", "--appendfsync", "no"]
+        case .none, .off: return ["--save", ""]
+        case .stock: return []
         // Redis 6.2 silently ignores the two numbers if they are one argument.
         case .snapshots: return ["--save", "86400", "1"]
         case .appendOnly:

@@ -1,5 +1,6 @@
 import Glibc
 
+@testable import RedisLocks
 @testable import RedisTestSupport
 @testable import TestSupport
 
@@ -59,20 +60,33 @@ final class TestRedisServer: TestServer {
     /// The URL of a store on it.
     var url: String { "redis://\(address)" }
 
-    /// The query of a URL for tests that are not about the speed of this machine.
-    static let longTimeouts = "?timeout=1m&connect-timeout=1m"
+    /// The query of a URL for tests that are not about the speed of this machine. A restart grace would limit their
+    /// leases to 30 s, and delay them as long after each restart.
+    static let longTimeouts = "?timeout=1m&connect-timeout=1m&restart-grace=off"
+
+    /// The query for tests of restarts and failovers that are not about the pause after them.
+    static let noPause = "?restart-grace=off"
+
+    /// The key of the server's mark, without a prefix and outside a cluster.
+    static let mark = LockKeys.serverMark(prefix: "").text
 
     /// The query of a URL whose timeouts all outlast `waitTimeout`.
-    static let unreachedTimeouts = "?timeout=10m&connect-timeout=10m&connect-wait=10m"
+    static let unreachedTimeouts = "?timeout=10m&connect-timeout=10m&connect-wait=10m&restart-grace=off"
 
     /// The path of its unix socket.
     var socketPath: String { folder.file("socket") }
+
+    /// Its keys, without the marks of the server.
+    func keys() async throws -> [String] {
+        try await command(["KEYS", "*"]).items.compactMap(\.text).filter { !$0.contains("dlock-server") }
+    }
 
     // MARK: Life
 
     /// Starts it, and waits until it answers.
     func start() async throws {
         let before = log.count
+        if before > 0, options.persistence == .none { try process.emptyDataFolder() }
         try process.launch((machine?.words ?? []) + (options.clock?.words ?? []) + [try kind.executable] + arguments)
         try await blocking { [self] in
             // The log is checked too: another server may answer at a port that was taken.
@@ -81,6 +95,13 @@ final class TestRedisServer: TestServer {
                     && (try? connection().exchange(["PING"])) == .status("PONG")
             }
         }
+        if before == 0, !options.isNew, options.role == .standalone, options.primary == nil { try await markAsOld() }
+    }
+
+    /// Writes the mark of a server that has lost no lock for long, so that clients need not wait for a new server.
+    func markAsOld(prefix: String = "", slot: Int? = nil) async throws {
+        let fields = try await "\(info("run_id") ?? "0") \(info("master_replid2") ?? "0")"
+        try await command(["SET", LockKeys.serverMark(prefix: prefix, slot: slot).text, "0 new \(fields) 0 0"])
     }
 
     /// Stops it as an administrator does, so that it can save its data.

@@ -24,7 +24,10 @@ struct RedisUnderTest: ServerUnderTest {
     func url(for client: ClientOptions) -> String {
         let scheme = client.tls == nil ? "redis" : "rediss"
         let user = client.passwordFile == nil ? "" : "alice@"
-        let own: KeyValuePairs = ["connect-timeout": client.requestTimeout?.writtenText]
+        // A server of the test's own may restart, and `RestartGraceTests` has the pause after that. Elsewhere a long
+        // grace leaves long leases as they are.
+        let grace = server.options.persistence == .none ? "1h" : "off"
+        let own: KeyValuePairs = ["connect-timeout": client.requestTimeout?.writtenText, "restart-grace": grace]
         return "\(scheme)://\(user)\(hosts(for: client))"
             + ClientOptions.query(client.timeouts, client.credentials, own)
     }

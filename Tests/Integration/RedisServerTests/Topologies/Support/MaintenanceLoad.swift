@@ -22,10 +22,11 @@ struct MaintenanceLoad: Sendable {
         self.clients = clients
     }
 
-    /// Performs the maintenance under load. Expects exclusion, increasing tokens, no lost lock and no failed request.
+    /// Performs the maintenance under load, without the pause that follows it.
+    /// Expects exclusion, increasing tokens, no lost lock and no failed request.
     static func run(on url: String, during maintenance: () async throws -> Void) async throws {
         let clients = try (0..<3).map { _ in
-            LockService.quiet(try RedisStore(RedisConfiguration(url: url), logger: .quiet))
+            LockService.quiet(try RedisStore(url + TestRedisServer.noPause, logger: .quiet))
         }
         try await closing(all: clients) { try await MaintenanceLoad($0).run(during: maintenance) }
     }

@@ -73,8 +73,8 @@ struct TopologyStep: Sendable, CustomTestStringConvertible {
         try await topology.with(kind) { servers in
             try await TopologyProxies.with(servers) { proxies in
                 let stores = [
-                    try proxies.store(servers.url),
-                    try RedisStore(RedisConfiguration(url: servers.url), logger: .quiet),
+                    try proxies.store(servers.url + TestRedisServer.noPause),
+                    try RedisStore(servers.url + TestRedisServer.noPause, logger: .quiet),
                 ]
                 try await closing(all: stores.map(LockService.quiet)) { try await play(servers, proxies, $0) }
             }

@@ -10,7 +10,7 @@ extension ChaosOptions {
     /// permit expires, Redis deletes the lock's key without a script. The holder's text then stays for over a
     /// minute. `ExpiredHolderTests` checks that releases remove such texts, and that their number is bounded.
     func remains(at url: String, _ read: () async throws -> [String]) async throws -> [String] {
-        try await closing(LockService.quiet(try RedisStore(RedisConfiguration(url: url), logger: .quiet))) { service in
+        try await closing(LockService.quiet(try RedisStore(url + TestRedisServer.noPause, logger: .quiet))) { service in
             for name in allNames + Workload.names { try await service.lock(name).tryAcquire()?.release() }
         }
         return try await read().filter { !$0.contains(":clients held:") }

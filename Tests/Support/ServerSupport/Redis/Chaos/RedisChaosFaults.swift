@@ -72,11 +72,11 @@ struct RedisChaosFaults {
     /// Locks are lost.
     private var losses: [ChaosFault] {
         [
-            ChaosFault("the server started without its data", loss: .everything) { _ in
+            ChaosFault("the server started without its data", loss: .notes) { _ in
                 try await server.kill()
                 try await server.restart(keepingData: false)
             },
-            ChaosFault("all data deleted", loss: .everything) { _ in try await server.command(["FLUSHALL"]) },
+            ChaosFault("all data deleted", loss: .notes) { _ in try await server.command(["FLUSHALL"]) },
             ChaosFault("locks taken by force", loss: .everything) { _ in
                 for name in names { _ = try await service.forceRelease(name) }
             },

@@ -14,9 +14,10 @@ struct TestRedisCluster: TestTopology {
     static func with(
         _ kind: ServerKind = .system,
         firstPrimaryOn machine: NetworkNamespace? = nil,
+        persistence: TestRedisServer.Options.Persistence = .none,
         _ body: (TestRedisCluster) async throws -> Void
     ) async throws {
-        try await run({ try await start(kind, machine, $0) }, body)
+        try await run({ try await start(kind, machine, $0, persistence: persistence) }, body)
     }
 
     /// Runs a cluster without replicas as long as the body runs. Its nodes share the slots evenly.
@@ -33,12 +34,21 @@ struct TestRedisCluster: TestTopology {
         _ kind: ServerKind,
         _ machine: NetworkNamespace?,
         _ made: Shared<[TestRedisServer]>,
+        persistence: TestRedisServer.Options.Persistence = .none,
         primaries: Int = 3,
         replicas: Int = 3,
         arguments: [String] = []
     ) async throws -> TestRedisCluster {
         let nodes = try (0..<primaries + replicas).map { index in
-            try TestRedisServer(kind, .init(role: .node, arguments: arguments, cable: machine.map { ($0, index == 0) }))
+            try TestRedisServer(
+                kind,
+                .init(
+                    role: .node,
+                    persistence: persistence,
+                    arguments: arguments,
+                    cable: machine.map { ($0, index == 0) }
+                )
+            )
         }
         // Registers the nodes first, so that they are stopped even if the setup fails.
         made.withLock { $0 += nodes }
@@ -155,14 +165,14 @@ struct TestRedisCluster: TestTopology {
 
 extension TestRedisServer {
     /// A range of hash slots, and the port of the primary that serves it.
-    fileprivate struct SlotRun: Equatable {
+    struct SlotRun: Equatable {
         let slots: ClosedRange<Int>
         let port: Int
     }
 
     var nodeID: String { get async throws { try await command(["CLUSTER", "MYID"]).text ?? "" } }
 
-    fileprivate var slotMap: [SlotRun] {
+    var slotMap: [SlotRun] {
         get async throws {
             try await command(["CLUSTER", "SLOTS"]).items.map(\.items).map { run in
                 SlotRun(slots: (run[0].number ?? 0)...(run[1].number ?? 0), port: run[2].items[1].number ?? 0)

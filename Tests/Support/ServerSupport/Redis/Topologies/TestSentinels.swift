@@ -12,19 +12,23 @@ struct TestSentinels: TestTopology {
     static func with(
         _ kind: ServerKind = .system,
         firstPrimaryOn machine: NetworkNamespace? = nil,
+        persistence: TestRedisServer.Options.Persistence = .none,
         _ body: (TestSentinels) async throws -> Void
     ) async throws {
-        try await run({ try await start(kind, machine, $0) }, body)
+        try await run({ try await start(kind, machine, $0, persistence: persistence) }, body)
     }
 
     private static func start(
         _ kind: ServerKind,
         _ machine: NetworkNamespace?,
-        _ made: Shared<[TestRedisServer]>
+        _ made: Shared<[TestRedisServer]>,
+        persistence: TestRedisServer.Options.Persistence
     ) async throws -> TestSentinels {
         let here = machine.map { ($0, false) }
-        let primary = try TestRedisServer(kind, .init(cable: machine.map { ($0, true) }))
-        let replicas = try (0..<2).map { _ in try TestRedisServer(kind, .init(primary: primary, cable: here)) }
+        let primary = try TestRedisServer(kind, .init(persistence: persistence, cable: machine.map { ($0, true) }))
+        let replicas = try (0..<2).map { _ in
+            try TestRedisServer(kind, .init(persistence: persistence, primary: primary, cable: here))
+        }
         let sentinels = try (0..<3).map { _ in try TestRedisServer(kind, .init(role: .sentinel, cable: here)) }
         made.withLock { $0 += [primary] + replicas + sentinels }
         for server in [primary] + replicas { try await server.start() }
@@ -44,15 +48,6 @@ struct TestSentinels: TestTopology {
             try await sentinel.start()
         }
         return TestSentinels(servers: [primary] + replicas, sentinels: sentinels)
-    }
-
-    /// Restores the stock times of a failover, which the test servers change.
-    func useStockTimes() async throws {
-        try await setDownAfter(milliseconds: 30_000)
-        for sentinel in sentinels {
-            try await sentinel.must("SENTINEL", "SET", Self.name, "failover-timeout", "180000")
-        }
-        for server in servers { try await server.must("CONFIG", "SET", "repl-diskless-sync-delay", "5") }
     }
 
     var url: String { url(of: sentinels) }

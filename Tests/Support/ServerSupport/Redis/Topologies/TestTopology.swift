@@ -30,11 +30,16 @@ enum TopologyKind: CaseIterable, Sendable {
     func with(
         _ kind: ServerKind = .system,
         firstPrimaryOn machine: NetworkNamespace? = nil,
+        persistence: TestRedisServer.Options.Persistence = .none,
         _ body: (any TestTopology) async throws -> Void
     ) async throws {
         switch self {
-        case .sentinel: try await TestSentinels.with(kind, firstPrimaryOn: machine) { try await body($0) }
-        case .cluster: try await TestRedisCluster.with(kind, firstPrimaryOn: machine) { try await body($0) }
+        case .sentinel:
+            try await TestSentinels.with(kind, firstPrimaryOn: machine, persistence: persistence) { try await body($0) }
+        case .cluster:
+            try await TestRedisCluster.with(kind, firstPrimaryOn: machine, persistence: persistence) {
+                try await body($0)
+            }
         }
     }
 }
@@ -49,7 +54,20 @@ extension TestTopology {
         try await withCleanup({ for server in made.withLock({ $0 }) { try await server.kill() } }) {
             let topology = try await onFreePorts { try await start(made) }
             try await topology.settle()
+            try await topology.markAsOld()
             try await body(topology)
+        }
+    }
+
+    /// Writes the marks of primaries that have lost no lock for long.
+    func markAsOld(prefix: String = "") async throws {
+        for server in servers where try await server.info("role") == "master" {
+            var slot: Int?
+            if sentinels.isEmpty {
+                let own = try await server.slotMap.filter { $0.port == server.port }
+                slot = SlotMap.markSlot(skipping: 0) { slot in own.contains { $0.slots.contains(slot) } }
+            }
+            try await server.markAsOld(prefix: prefix, slot: slot)
         }
     }
 
@@ -116,8 +134,12 @@ extension TestTopology {
         return remains
     }
 
-    /// Runs clients as long as the body runs.
-    func withClients(_ count: Int, query: String = "", _ body: ([LockService]) async throws -> Void) async throws {
+    /// Runs clients as long as the body runs. By default they do not pause after a failover.
+    func withClients(
+        _ count: Int,
+        query: String = TestRedisServer.noPause,
+        _ body: ([LockService]) async throws -> Void
+    ) async throws {
         let stores = try (0..<count).map { _ in try RedisStore(RedisConfiguration(url: url + query), logger: .quiet) }
         try await closing(all: stores.map(LockService.quiet), body)
     }

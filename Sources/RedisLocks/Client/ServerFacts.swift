@@ -2,14 +2,20 @@ import NetworkSupport
 
 /// What a server shows of itself. All that the user has no right to see is missing.
 struct ServerFacts: Sendable {
+    /// All that the doctor asks.
     static let commands =
         [
             RedisCommand("INFO"), RedisCommand("INFO", "crdt"), RedisCommand("CLUSTER", "INFO"),
             RedisCommand("CLUSTER", "NODES"),
         ]
-        + settings.map { RedisCommand("CONFIG", "GET", $0) }
+        + settings.map { RedisCommand("CONFIG", "GET", $0) } + storageCommands
     /// Redis 6.2 takes one in a command.
-    private static let settings = ["cluster-node-timeout", "cluster-replica-no-failover", "min-replicas-to-write"]
+    private static let settings = ["cluster-node-timeout", "cluster-replica-no-failover"]
+    /// What `INFO` does not show of the disk. A server checks the right to `BGSAVE` before it refuses the argument.
+    static let storageCommands = [
+        RedisCommand("CONFIG", "GET", "save"), RedisCommand("CONFIG", "GET", "appendfsync"),
+        RedisCommand("BGSAVE", "x"),
+    ]
 
     /// For example `redis 7.0.15`.
     var version = ""
@@ -17,8 +23,16 @@ struct ServerFacts: Sendable {
     var fields: [String: String] = [:]
     /// The reply to `CLUSTER NODES`.
     var nodes: String?
+    /// The server's errors for `INFO`, `CONFIG GET` and `BGSAVE`.
+    var infoRefusal: RESPError?
+    var configRefusal: RESPError?
+    var snapshotRefusal: RESPError?
+
     /// Whether `CONFIG` has been renamed or removed.
-    var lacksConfig = false
+    var lacksConfig: Bool { configRefusal?.isAboutMissingCommand == true }
+
+    /// Whether other servers take writes for the same keys.
+    var isActiveActive: Bool { fields.keys.contains { $0.hasPrefix("crdt_") } }
 
     /// A field or a setting.
     subscript(name: String) -> String? { fields[name] }
@@ -55,12 +69,31 @@ struct ServerFacts: Sendable {
 }
 
 extension ServerFacts {
+    /// Reads the reply to `INFO`.
+    init(info: RESPValue) {
+        fields = info.text?.fields(separatedBy: ":") ?? [:]
+        infoRefusal = info.error
+    }
+
     /// Reads the replies to `HELLO` and to ``commands``.
     init(hello: RESPValue, _ replies: [RESPValue]) {
         version = "\(hello["server"]?.text ?? "redis") \(hello["version"]?.text ?? "of an unknown version")"
         fields = replies.prefix(3).compactMap(\.text).joined(separator: "\n").fields(separatedBy: ":")
+        infoRefusal = replies[0].error
         nodes = replies[3].text
         for (name, reply) in zip(Self.settings, replies.dropFirst(4)) { fields[name] = reply[name]?.text }
-        if case .error(let error) = replies[4] { lacksConfig = error.isAboutMissingCommand }
+        readStorage(replies.suffix(Self.storageCommands.count))
     }
+
+    /// Adds the replies to ``storageCommands``.
+    mutating func readStorage(_ replies: [RESPValue]) {
+        fields["save"] = replies[0]["save"]?.text
+        fields["appendfsync"] = replies[1]["appendfsync"]?.text
+        configRefusal = replies[0].error
+        snapshotRefusal = replies[2].error
+    }
+}
+
+extension RESPValue {
+    fileprivate var error: RESPError? { if case .error(let error) = self { error } else { nil } }
 }
