@@ -169,4 +169,7 @@ package struct OutagePolicy: Sendable {
 extension LockError {
     /// Whether a server has refused the request with this error, and so has not carried it out.
     var isServerReply: Bool { if case .server = cause { cause != .unconfirmed } else { false } }
+
+    /// Whether the request has certainly changed nothing.
+    var isRefusal: Bool { if case .denied = self { true } else { isServerReply } }
 }

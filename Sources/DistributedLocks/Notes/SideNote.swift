@@ -87,7 +87,7 @@ struct SideNote: Sendable {
     private func write(_ bytes: [UInt8], replacing former: [UInt8], under claim: LockClaim) async throws -> Bool {
         do {
             return try await store.writeNote(bytes, under: claim, keptFor: Self.lifetime, isDurable: isDurable)
-        } catch let error as LockError where isDurable && !error.isServerReply {
+        } catch let error as LockError where isDurable && !error.isRefusal {
             let isUndone = try? await store.writeNote(former, under: claim, keptFor: Self.lifetime)
             throw isUndone == true ? error : error.adding("the number may be stored, though its work has not begun")
         }

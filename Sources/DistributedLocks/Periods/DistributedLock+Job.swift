@@ -78,7 +78,8 @@ extension OnceMarker {
             try await begin(due, lease)
             if let loss = lease.handOut() { throw loss }
         } catch {
-            guard (try? await takeBack(due, lease)) == nil, let error = error as? LockError else { throw error }
+            let isTakenBack = (try? await takeBack(due, lease)) != nil
+            guard !isTakenBack, let error = error as? LockError, !error.isRefusal else { throw error }
             throw error.adding("the slot may be used up, though its job has not run")
         }
     }

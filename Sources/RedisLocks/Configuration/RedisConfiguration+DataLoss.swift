@@ -14,7 +14,7 @@ extension RedisConfiguration {
             name: "restart-grace",
             takes:
                 "a duration from \(restartGraces.lowerBound.unitText) to \(restartGraces.upperBound.unitText), or off",
-            example: "1m",
+            example: "45s",
             usual: defaultRestartGrace.writtenText,
             meaning: "the pause after a server may have lost locks, and the longest outage that a holder outlasts"
         )
@@ -34,7 +34,7 @@ extension RedisConfiguration {
         let option = StoreOption(
             name: "durability",
             takes: "on or off",
-            example: "off",
+            example: "on",
             usual: "on",
             meaning: "whether job marks, sequences and detached leases must be on the replicas and on disk first"
         )

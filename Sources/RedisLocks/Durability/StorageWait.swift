@@ -33,6 +33,8 @@ struct StorageWait {
             // A service without `WAIT` decides by itself when its replicas have a write.
             guard plan.disk == .none else { return }
             throw UnkeptWrite(cause: "it has no disk, and does not offer WAIT", remedy: "turn on persistence")
+        } catch let error as RESPError where error.code == "NOPERM" {
+            throw UnkeptWrite(cause: "the user may not wait for its replicas", remedy: "give the user +wait")
         }
         guard confirmed < plan.replicas else { return }
         throw UnconfirmedWrite(

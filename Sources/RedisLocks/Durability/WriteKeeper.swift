@@ -144,7 +144,10 @@ final class WriteKeeper: Sendable {
                 try await StorageWait(calls: main, connection: connection, tasks: tasks).run(group.plan)
                 outcome.open(.success(()))
             } catch let failure as RequestFailure where failure.wasNotCarriedOut {
+                // These two errors would tell the caller that its write has had no effect.
                 outcome.open(.failure(RequestFailure.unanswered("the connection ended before the write was kept")))
+            } catch let error as RESPError {
+                outcome.open(.failure(UnconfirmedWrite("the write is not confirmed: \(excerpt("\(error)"))")))
             } catch {
                 outcome.open(.failure(error))
             }

@@ -22,7 +22,7 @@ import Testing
         #expect(fit.exitCode == 0 && fit.errors == "" && fit.output.hasSuffix("The store is fit to hold locks.\n"))
         #expect(fit.output.contains("named by --store") && !folder.scratch.contains("store"))
         var url = ""
-        try await TestRedisServer.with(.system, .init(password: "letmein")) { server in
+        try await TestRedisServer.with(.system, .init(persistence: .off, password: "letmein")) { server in
             url = "redis://:letmein@127.0.0.1:\(server.port)"
             let warned = try await folder.run("doctor", "--store", url, "--json")
             let findings = try #require(try warned.json()["findings"] as? [[String: String]])

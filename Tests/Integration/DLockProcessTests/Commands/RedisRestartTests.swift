@@ -6,7 +6,7 @@ import Testing
 /// What `dlock` says about a Redis that can lose data.
 @Suite(.timeLimit(.minutes(10))) struct RedisRestartTests {
     private func url(of server: TestRedisServer, grace: String) -> String {
-        server.url + "?timeout=1m&connect-timeout=1m&restart-grace=\(grace)"
+        server.url + TestRedisServer.longTimeoutsWithGrace + "&restart-grace=\(grace)"
     }
 
     private static let kinds: [[String]] = [

@@ -67,7 +67,7 @@ import Testing
                 #expect(refused.output == "")
                 #expect(refused.errors.hasPrefix("dlock: "))
                 #expect(refused.errors.contains("two different replication groups"), "\(refused.errors)")
-                for server in [server, other] { #expect(try await server.command(["DBSIZE"]).number == 0) }
+                for server in [server, other] { #expect(try await server.keys() == []) }
             }
         }
     }

@@ -16,24 +16,21 @@ import Testing
 /// remedy. The verdicts are ok, unseen (cannot be checked), warning and unfit (locks do not work), and `problems` lists
 /// the findings that are not ok. The check "trial" takes real locks.
 @Suite struct DiagnosisTests {
-    /// A server that passes every check. One without `appendonly` gets "warning persistence".
-    private static let fit = TestRedisServer.Options(arguments: ["--appendonly", "yes", "--appendfsync", "no"])
-
     private func diagnose(_ url: String, _ options: String = "", ttl: Duration = .seconds(300)) async throws
         -> [Finding]
     {
-        try await StoreKind.redis.diagnose(url + TestRedisServer.longTimeouts + options, ttl: ttl)
+        try await StoreKind.redis.diagnose(url + TestRedisServer.longTimeoutsWithGrace + options, ttl: ttl)
     }
 
     @Test(arguments: ServerKind.allCases)
     func `A server that is set up for locks passes each check, and keeps nothing`(_ kind: ServerKind) async throws {
-        try await TestRedisServer.with(kind, Self.fit) { server in
+        try await TestRedisServer.with(kind) { server in
             let findings = try await diagnose(server.url)
             #expect(findings.problems == [], "\(findings.text)")
             let checks =
-                "lease connection round-trip tls users rights scripts persistence eviction connections replicas clock"
+                "lease connection round-trip tls users rights scripts persistence eviction connections restart-grace replicas clock"
             #expect(findings.map(\.check.name).joined(separator: " ") == "\(checks) leftovers other-locks trial")
-            #expect(try await server.command(["DBSIZE"]) == .integer(0))
+            #expect(try await server.keys() == [])
         }
     }
 
@@ -55,14 +52,13 @@ import Testing
     @Test func `A server that evicts keys, or is full, is found`() async throws {
         try await TestRedisServer.with { server in
             try await server.must("CONFIG", "SET", "maxmemory", "50mb", "maxmemory-policy", "volatile-lru")
-            #expect(try await diagnose(server.url).problems == ["warning persistence", "warning eviction"])
+            #expect(try await diagnose(server.url).problems == ["warning eviction"])
             try await server.must("SET", "page", "text", "EX", "1000")
             try await server.must("CONFIG", "SET", "maxmemory", "1")
             try await waitUntil("an eviction") { try await server.info("evicted_keys") == "1" }
             try await server.must("CONFIG", "SET", "maxmemory", "50mb")
             try await diagnose(server.url).expect(.unfit, "eviction", saying: "1 so far")
             try await server.must("CONFIG", "SET", "maxmemory-policy", "noeviction")
-            try await server.must("CONFIG", "SET", "appendonly", "yes")
             #expect(try await diagnose(server.url).problems == [])
             try await server.must("CONFIG", "SET", "maxmemory", "1")
             let full = try await diagnose(server.url)
@@ -74,7 +70,7 @@ import Testing
     @Test func `The doctor names each documented ACL right that is missing, and its probes create no key`() async throws
     {
         let rules = try DocumentedRights.recommended().split(separator: " ").map(String.init)
-        let options = TestRedisServer.Options(arguments: Self.fit.arguments, password: "admin")
+        let options = TestRedisServer.Options(password: "admin")
         try await TestRedisServer.with(.system, options) { server in
             func findings(without rule: String, _ more: String = "") async throws -> [Finding] {
                 let words = ["ACL", "SETUSER", "locks", "reset", "on", ">secret"] + rules.filter { $0 != rule }
@@ -102,8 +98,9 @@ import Testing
                 #expect(problems.contains { $0.found.contains(command) }, "\(problems.text)")
             }
             let blind = try await findings(without: "+info")
-            #expect(blind.problems == ["persistence", "eviction", "connections", "replicas"].map { "unseen \($0)" })
-            #expect(try await server.command(["DBSIZE"]) == .integer(0))
+            let unseen = ["eviction", "connections", "restart-grace", "replicas"].map { "unseen \($0)" }
+            #expect(blind.problems == ["warning persistence"] + unseen)
+            #expect(try await server.keys() == [])
         }
     }
 
@@ -119,7 +116,7 @@ import Testing
             try await server.must("ACL", "SETUSER", "locks", "+hkeys", "~{app:*")
             #expect(
                 try await diagnose(url, "&prefix=app:").problems == [
-                    "unfit rights", "warning persistence", "unseen trial",
+                    "unfit rights", "unseen trial",
                 ]
             )
         }
@@ -130,15 +127,16 @@ import Testing
         try await TestRedisServer.with { primary in
             try await TestRedisServer.with(.system, .init(primary: primary, clock: clock)) { replica in
                 try await waitUntil("a replica") { try await primary.info("slave0")?.contains("online") == true }
-                try await diagnose(primary.url).expect(.warning, "replicas", saying: "none has to confirm")
+                try await diagnose(primary.url).expect(.ok, "replicas", saying: "has 1")
                 try await diagnose(primary.url, "&replicas=2").expect(.unfit, "replicas", saying: "has 1")
-                let (confirming, first) = ("&replicas=1&replica-timeout=30s", try await diagnose(primary.url))
-                #expect(first.remedy("replicas") == "Give the primary 2 replicas, then add replicas=1 to the URL.")
+                try await primary.must("ACL", "SETUSER", "locks", "on", ">secret", "~*", "&*", "+@all", "-wait")
+                try await diagnose("redis://locks:secret@\(primary.address)").expect(.warning, "rights", saying: "jobs")
+                let confirming = "&replicas=1&replica-timeout=30s"
                 try await diagnose(primary.url, confirming).expect(.warning, "replicas", saying: "no lock is granted")
                 try await primary.withReplica { _ in
                     try await waitUntil("a replica") { try await primary.info("slave1")?.contains("online") == true }
                     let confirmed = try await diagnose(primary.url, confirming)
-                    #expect(confirmed.problems == ["warning persistence"], "\(confirmed.text)")
+                    #expect(confirmed.problems == [], "\(confirmed.text)")
                 }
                 try clock.set(ahead: .seconds(3_600))
                 let clocks = try await diagnose("\(primary.url),\(replica.address)").filter { $0.check.name == "clock" }
@@ -190,7 +188,7 @@ import Testing
             findings.expect(.warning, "leftovers", saying: ": 1, such as app:stuck")
             findings.expect(.warning, "other-locks", saying: "python-redis-lock")
             #expect(try await server.info("cmdstat_get") == nil && !"\(findings)".contains("private"))
-            #expect(try await diagnose(server.url, "&prefix=lock:").problems == ["warning persistence"])
+            #expect(try await diagnose(server.url, "&prefix=lock:").problems == [])
             try await server.must("DEL", "app:stuck")
             try await diagnose(server.url, "&prefix=app:").expect(.ok, "leftovers")
         }
@@ -214,10 +212,10 @@ import Testing
             cable: (machine, true)
         )
         try await TestRedisServer.with(.system, options) { server in
-            #expect(try await diagnose(server.url).problems == ["warning tls", "warning users", "warning persistence"])
+            #expect(try await diagnose(server.url).problems == ["warning tls", "warning users"])
             let url = "rediss://\(server.host):\(try #require(server.tlsPort))"
             let safe = try await diagnose(url, "&server-name=localhost&\(certificates.query)")
-            #expect(safe.problems == ["warning persistence"], "\(safe.text)")
+            #expect(safe.problems == [], "\(safe.text)")
         }
     }
 
@@ -249,7 +247,7 @@ import Testing
                 doctor.signal(SIGINT)
                 let status = try await doctor.status()
                 #expect(status == SIGINT && doctor.output.isEmpty)
-                #expect(try await server.command(["KEYS", "*"]) == .array([]))
+                #expect(try await server.keys() == [])
             }
         }
     }

@@ -34,7 +34,7 @@ import Testing
 
     private func diagnose(_ address: String, _ options: String = "") async throws -> [Finding] {
         try await StoreKind.redis.diagnose(
-            "redis://\(address)\(TestRedisServer.longTimeouts)\(options)",
+            "redis://\(address)\(TestRedisServer.longTimeoutsWithGrace)\(options)",
             ttl: .seconds(300)
         )
     }
@@ -61,7 +61,7 @@ import Testing
                     try await diagnose(proxy.address).expect(.ok, "trial")
                 }
                 let (configuration, checkup) = (
-                    try RedisConfiguration(url: "redis://locks.test\(TestRedisServer.longTimeouts)"), Checkup()
+                    try RedisConfiguration(url: "redis://locks.test\(TestRedisServer.longTimeoutsWithGrace)"), Checkup()
                 )
                 let real = try ClientPlatform(for: configuration, checkup.clock, checkup.random, .quiet)
                 let addresses = try [first, second].map { try SocketAddress(ipAddress: $0.host, port: $0.port) }
@@ -93,7 +93,7 @@ import Testing
             findings.expect(verdict, "scripts", saying: "may not call \(name)")
             findings.expect(verdict, "scripts", saying: cost)
             findings.expect(.ok, "rights")
-            #expect(try await server.command(["DBSIZE"]) == .integer(0))
+            #expect(try await server.keys() == [])
         }
     }
 

@@ -51,7 +51,7 @@ import Testing
             scenario.redis.sentinels[0].connections.values.reduce(0) { $0 + $1.commands }
         }
         scenario.run()
-        #expect(commands.value == 10 + 4)
+        #expect(commands.value == 10 + 5)
     }
 
     @Test func `The first poll of the sentinels needs no commands beyond the handshake`() {
@@ -61,8 +61,8 @@ import Testing
             scenario.redis.sentinels.flatMap(\.connections.values).reduce(0) { $0 + $1.commands }
         }
         scenario.run()
-        // For each sentinel: HELLO, three subscriptions and four questions.
-        #expect(commands.value == 3 * 8)
+        // For each sentinel: HELLO, three subscriptions and five questions.
+        #expect(commands.value == 3 * 9)
         #expect(scenario.grants.count == 1)
     }
 }

@@ -65,7 +65,7 @@ import Testing
 
     @Test(
         arguments: [
-            ("~* &* +@all -evalsha -eval", "evalsha"), ("~* &* +@all -publish", "publish"),
+            ("~* &* +@all -evalsha -eval", "eval"), ("~* &* +@all -publish", "publish"),
             ("~* &* +@all -subscribe", "subscribe"), ("~* &other:* +@all", "channel"), ("~other:* &* +@all", "key"),
             ("~* &* +@all -set", "can't run this command"), ("~* &* +@all -getrange", "can't run this command"),
         ]

@@ -136,6 +136,11 @@ import Testing
         try await kind.with { servers in
             let primary = try await servers.primary(of: "job")
             let replica = try #require(try await servers.replicas(of: primary).first)
+            // A cluster lists a replica only once it has reported some data.
+            try await waitUntil("a listed replica") {
+                let nodes = try await primary.command(["CLUSTER", "SLOTS"]).items.flatMap(\.items)
+                return kind == .sentinel || nodes.contains { $0.items.contains(.integer(replica.port)) }
+            }
             try await replica.pause()
             defer { replica.resume() }
             try await primary.must("CLIENT", "KILL", "TYPE", "replica")

@@ -30,7 +30,7 @@ import Testing
                 for client in clients { await client.drain() }
             }
             try await server.expectClean((0..<50).map { "job/\($0)" })
-            let keys = try await server.command(["KEYS", "*"]).items.compactMap(\.text)
+            let keys = try await server.keys()
             #expect(keys.allSatisfy { $0.hasSuffix(":fence") || $0.hasSuffix(":clients") })
         }
     }

@@ -55,7 +55,7 @@ import Testing
     func `A server that knows no scripts says so in a sentence, without a retry`(_ command: String) async throws {
         let options = TestRedisServer.Options(arguments: ["--rename-command", command, ""])
         try await TestRedisServer.with(.system, options) { server in
-            let store = try RedisStore(server.url)
+            let store = try RedisStore(server.url + TestRedisServer.noPause)
             let service = LockService(store)
             let error = await LockError.thrown { try await service.lock("job").tryAcquire() }
             await service.close()

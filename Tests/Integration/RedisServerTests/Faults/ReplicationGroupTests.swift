@@ -50,7 +50,7 @@ import Testing
                 try await expectRefusal { try await $0.lock("job").acquire(timeout: waitTimeout) }
                 try await expectRefusal { try await $0.lock("job").tryAcquire() }
                 try await expectRefusal { try await $0.status(of: "job") }
-                for server in [first, second] { #expect(try await server.command(["DBSIZE"]).number == 0) }
+                for server in [first, second] { #expect(try await server.keys() == []) }
             }
         }
     }

@@ -13,7 +13,7 @@ import Testing
 /// clients have no grace. A detached lease has no process, and a step is work that runs under one.
 @Suite struct RestartGraceTests {
     private static let grace = Duration.seconds(2)
-    private static let timeouts = "?timeout=1m&connect-timeout=1m"
+    private static let timeouts = TestRedisServer.longTimeoutsWithGrace
 
     private func client(_ url: String, grace: String? = "2s", log: WarningLog? = nil) throws -> LockService {
         let option = grace.map { "&restart-grace=\($0)" } ?? ""

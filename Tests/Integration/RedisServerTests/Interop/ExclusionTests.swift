@@ -53,6 +53,11 @@ struct ExclusionTests {
             #expect(listed.map(\.name) == [own.name])
             #expect(listed.first?.holders.count == 1)
             #expect(listed.first?.waiters.map(\.owner) == claims.map(\.owner))
+            if ![.usual, .hash, .ofOurForm].contains(foreign) {
+                // Without an expiry it may be data.
+                await expectError("invalid", saying: "DEL") { try await store.forceRelease(own.name, from: .any) }
+                try await own.server.must("SET", OwnStore.key, "lock", "PX", "900000")
+            }
             #expect(try await store.forceRelease(own.name, from: .any).count == 1)
             _ = try await waiters[0].value
             #expect(try await own.server.command(["GET", OwnStore.key]).text?.hasPrefix("\(claims[0].owner) ") == true)

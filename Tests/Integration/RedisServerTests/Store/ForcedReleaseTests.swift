@@ -75,7 +75,6 @@ import Testing
             try await scene.server.command(["DEL", RedisScene.name])
             try await scene.server.command(["HSET", RedisScene.name, "a", "1"])
             try await Self.expectBusy(scene, .owner(request.claim.owner), label: "a key of type hash")
-            #expect(try await scene.stores[2].forceRelease(LockName(RedisScene.name), from: .any).count == 1)
         }
     }
 

@@ -94,7 +94,7 @@ import Testing
         try await TestRedisCluster.withPrimaries(1, .valkey9, arguments: ["--cluster-databases", "4"]) { cluster in
             try await withClient([cluster.servers[0].address], "/2") { try await $0.lock("job").waitForTurn() }
             #expect(try await cluster.servers[0].info("db2") != nil)
-            #expect(try await cluster.servers[0].info("db0") == nil)
+            #expect(try await cluster.servers[0].keys() == [])
         }
         try await TestRedisServer.with(.system, .init(role: .node)) { node in
             try await withClient([node.address], "/2" + TestRedisServer.longTimeouts) { client in

@@ -150,7 +150,7 @@ import Testing
                     #expect(try await meant.command(["EXISTS", "job"]) == .integer(1))
                     await lease.release()
                 }
-                #expect(try await unrelated.command(["DBSIZE"]) == .integer(0))
+                #expect(try await unrelated.keys() == [])
             }
         }
     }

@@ -19,20 +19,24 @@ import Testing
     private static let confirmed = "&replicas=1&replica-timeout=30s"
 
     private func diagnose(_ url: String, _ options: String = "", ttl: Duration = ttl) async throws -> [Finding] {
-        try await StoreKind.redis.diagnose(url + TestRedisServer.longTimeouts + options, ttl: ttl)
+        // The grace outlasts a failover too. A pause that is shorter than the timeout is no finding.
+        try await StoreKind.redis.diagnose(
+            url + "?timeout=2m&connect-timeout=1m&restart-grace=100s" + options,
+            ttl: ttl
+        )
     }
 
-    /// Repeats the diagnosis until it has only the given problems and the warning about persistence, since servers on a
+    /// Repeats the diagnosis until it has only the given problems, since servers on a
     /// busy machine may briefly suspect each other. Then expects that the doctor has left no key.
     private func waitUntilFit(_ servers: any TestTopology, except problems: Set<String> = []) async throws -> [Finding]
     {
         var findings: [Finding] = []
         try await waitUntil("no finding", details: { findings.text }) {
             findings = try await diagnose(servers.url, Self.confirmed)
-            return Set(findings.problems) == problems.union(["warning persistence"])
+            return Set(findings.problems) == problems
         }
         for server in servers.servers where try await server.info("role") == "master" {
-            #expect(try await server.command(["DBSIZE"]) == .integer(0))
+            #expect(try await server.keys() == [])
         }
         return findings
     }
@@ -45,7 +49,6 @@ import Testing
             let careless = try await diagnose(group.url(of: [group.sentinels[0]]), ttl: .seconds(30))
             careless.expect(.warning, "sentinels", saying: "names 1 of 3")
             careless.expect(.warning, "failover", saying: "after 60 s")
-            careless.expect(.warning, "min-replicas")
             let stranger = "127.0.0.1:\(try Descriptors.freePort())"
             let stale = try await diagnose(group.url.replacing("://", with: "://\(stranger),")).remedy("sentinels")
             #expect(stale.contains("remove it from the URL") && !stale.contains("RESET"))
@@ -56,8 +59,6 @@ import Testing
                     saying: "all 3"
                 )
             }
-            try await group.servers[0].must("CONFIG", "SET", "min-replicas-to-write", "1")
-            try await diagnose(group.url).expect(.ok, "min-replicas")
             // A sentinel that was frozen for over 2 s distrusts its timing, and enters TILT mode.
             try await group.sentinels[2].pause()
             try await Task.sleep(for: .seconds(2.5))
@@ -103,21 +104,20 @@ import Testing
             try await tell(sentinels, "SENTINEL SET main quorum 4")
             try await tell(
                 replicas,
-                "CONFIG SET replica-priority 0 maxmemory 50mb maxmemory-policy allkeys-lru min-replicas-to-write 2"
+                "CONFIG SET replica-priority 0 maxmemory 50mb maxmemory-policy allkeys-lru"
             )
             try await tell(replicas, "ACL SETUSER default -zadd")
-            try await tell(group.servers.prefix(1), "CONFIG SET appendonly yes")
             let first = try await warning("failover", "replica-priority 0", at: group.url)
             first.expect(.warning, "sentinels", saying: "the quorum is 4 of 3")
             let own = first.of(group.servers[1])
-            #expect(own.problems == ["rights", "persistence", "eviction", "min-replicas"].map { "warning \($0)" })
-            #expect(own.remedy("rights").contains("+zadd") && own.remedy("min-replicas").contains("to-write 1 in all"))
+            #expect(own.problems == ["rights", "persistence", "eviction"].map { "warning \($0)" })
+            #expect(own.remedy("rights").contains("+zadd"))
             #expect(first.remedy("failover").contains("replica-priority 100"))
             #expect(first.remedy("sentinels").contains("SENTINEL SET main quorum 2"))
             try await tell(replicas, "ACL SETUSER default +zadd")
             try await tell(
                 group.servers,
-                "CONFIG SET replica-priority 100 maxmemory-policy noeviction min-replicas-to-write 1 appendonly yes"
+                "CONFIG SET replica-priority 100 maxmemory-policy noeviction"
             )
 
             try await tell(group.servers, "ACL SETUSER watcher on >secret ~* &* +@all")
@@ -140,7 +140,7 @@ import Testing
 
             try await group.servers[0].kill()
             try await group.setDownAfter(milliseconds: 500)
-            try await group.withClients(1, query: "?replicas=1") { clients in
+            try await group.withClients(1, query: "?replicas=1&restart-grace=off") { clients in
                 let lease = try await clients[0].lock("job").acquire(timeout: waitTimeout)
                 #expect(lease.state.isValid)
             }

@@ -40,11 +40,13 @@ import Testing
     }
 
     @Test func `Only the steps that are needed are sent`() throws {
-        #expect(try Self.handshake().steps == [.hello, .identifyConnection, .track, .subscribe, .probe])
+        #expect(
+            try Self.handshake().steps == [.hello, .identifyConnection, .track, .subscribe, .probe, .identifyRegions]
+        )
         #expect(try Self.handshake(channel: nil).steps == [.hello])
         #expect(
             try Self.handshake { $0.database = 3 }.steps == [
-                .hello, .select, .identifyConnection, .track, .subscribe, .probe,
+                .hello, .select, .identifyConnection, .track, .subscribe, .probe, .identifyRegions,
             ]
         )
     }
@@ -160,7 +162,7 @@ import Testing
         let configuration = try #require(try RedisConfiguration(url: "redis+sentinel://s1/main").forSentinels)
         let handshake = try Handshake(configuration: configuration, purpose: .sentinel)
         let names = handshake.steps.map { "\(handshake.command($0).name)" }
-        #expect(names.suffix(5) == ["SUBSCRIBE", "SENTINEL", "SENTINEL", "SENTINEL", "INFO"])
+        #expect(names.suffix(6) == ["SUBSCRIBE", "SENTINEL", "SENTINEL", "SENTINEL", "INFO", "SENTINEL"])
         let refusal = RESPValue.error(RESPError(code: "NOPERM", message: "no"))
         let answers: [RESPValue] = [.null, .text("id"), .array([]), refusal]
         let profile = try handshake.evaluate([Self.hello(mode: "sentinel"), .null, .null, .null] + answers)

@@ -62,7 +62,10 @@ final class TestRedisServer: TestServer {
 
     /// The query of a URL for tests that are not about the speed of this machine. A restart grace would limit their
     /// leases to 30 s, and delay them as long after each restart.
-    static let longTimeouts = "?timeout=1m&connect-timeout=1m&restart-grace=off"
+    static let longTimeouts = longTimeoutsWithGrace + "&restart-grace=off"
+
+    /// The same with the default restart grace.
+    static let longTimeoutsWithGrace = "?timeout=1m&connect-timeout=1m"
 
     /// The query for tests of restarts and failovers that are not about the pause after them.
     static let noPause = "?restart-grace=off"
