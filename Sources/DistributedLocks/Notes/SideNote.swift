@@ -87,10 +87,18 @@ struct SideNote: Sendable {
     private func write(_ bytes: [UInt8], replacing former: [UInt8], under claim: LockClaim) async throws -> Bool {
         do {
             return try await store.writeNote(bytes, under: claim, keptFor: Self.lifetime, isDurable: isDurable)
-        } catch let error as LockError where isDurable && !error.isRefusal {
-            let isUndone = try? await store.writeNote(former, under: claim, keptFor: Self.lifetime)
-            throw isUndone == true ? error : error.adding("the number may be stored, though its work has not begun")
+        } catch  where isDurable && (error as? LockError)?.isRefusal != true {
+            // In a task of its own, since the error may be a cancellation.
+            let undoing = Task.begun(on: service.configuration.taskExecutor) { await undo(to: former, under: claim) }
+            guard (try? await undoing.value) != true, let error = error as? LockError else { throw error }
+            throw error.adding("the number may be stored, though its work has not begun")
         }
+    }
+
+    private func undo(to former: [UInt8], under claim: LockClaim) async -> Bool {
+        guard (try? await store.writeNote(former, under: claim, keptFor: Self.lifetime)) == true else { return false }
+        await store.restartAware?.saveRemoval(of: .note, beside: name)
+        return true
     }
 
     private func lock() async throws -> Hold? {

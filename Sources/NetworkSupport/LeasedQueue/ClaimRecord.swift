@@ -41,6 +41,8 @@ package final class ClaimRecord: Sendable {
         var isAwaited = false
         /// Whether this process only uses a detached claim, which then stays held when the store closes.
         var isBorrowed = false
+        /// Whether a snapshot that this client has asked for has the claim.
+        var isInSnapshot = false
         /// How many leases of this process have attached the claim.
         var attachments = 0
         var writerToken: FencingToken?
@@ -167,6 +169,16 @@ extension ClaimRecord {
 
     /// Rules out the fast release before an upgrade or downgrade, since a release must then check how the lock is held.
     package func beginModeChange() { state.withLock { $0.hold.isUncontended = false } }
+
+    package var isInSnapshot: Bool { state.withLock { $0.hold.isInSnapshot } }
+
+    /// Records that a snapshot has the claim. Its release needs another one, so it cannot take the fast path.
+    package func markInSnapshot() {
+        state.withLock { state in
+            state.hold.isInSnapshot = true
+            state.hold.isUncontended = false
+        }
+    }
 
     /// Tells the holder that another claim waits.
     package func reportWaiter() {

@@ -31,6 +31,8 @@ struct ServerFacts: Sendable {
     /// Whether `CONFIG` has been renamed or removed.
     var lacksConfig: Bool { configRefusal?.isAboutMissingCommand == true }
 
+    var hasFailedSnapshot: Bool { fields["rdb_last_bgsave_status"] == "err" }
+
     /// Whether other servers take writes for the same keys.
     var isActiveActive: Bool { fields.keys.contains { $0.hasPrefix("crdt_") } }
 

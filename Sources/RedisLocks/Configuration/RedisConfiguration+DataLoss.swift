@@ -64,7 +64,9 @@ extension RedisConfiguration {
         return switch write {
         case .note: true
         case .detachedLease(let ttl): ttl > shortestPause
-        case .deferredRelease(let delay): delay > restartGrace ?? Self.defaultRestartGrace
+        case .deferredRelease(let delay): outlastsPause(delay)
         }
     }
+
+    func outlastsPause(_ time: Duration) -> Bool { time > restartGrace ?? Self.defaultRestartGrace }
 }

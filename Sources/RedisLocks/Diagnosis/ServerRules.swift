@@ -67,6 +67,11 @@ struct ServerRules {
         }
         return switch plan.disk {
         case .appendOnly, .syncedLater: Self.persistence.ok("the server keeps an append-only file")
+        case .snapshot where facts.hasFailedSnapshot:
+            Self.persistence.warning(
+                "the last snapshot has failed",
+                remedy: "See the server's log, and check its disk."
+            )
         case .snapshot: Self.persistence.ok("snapshots: each job waits for one; appendonly yes is faster")
         case .none: Self.persistence.ok("the service offers no disk, so only its replicas keep the data")
         case .hidden: Self.persistence.withoutInfo

@@ -37,6 +37,8 @@ struct KeepingPlan: Hashable, Sendable {
     static let largestSnapshot: Int64 = 256 << 20
     private static let appendOnlyRemedy = "set appendonly yes"
 
+    static let snapshotAlone = KeepingPlan(disk: .snapshot, replicas: 0)
+
     var disk: Disk
     /// How many replicas have to confirm the write.
     var replicas: Int

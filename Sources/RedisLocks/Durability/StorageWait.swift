@@ -68,7 +68,10 @@ struct StorageWait {
             switch wait.next(status) {
             case .done: return
             case .fail:
-                throw UnkeptWrite(cause: "its snapshots fail", remedy: "see its log, and check its disk and memory")
+                throw UnkeptWrite(
+                    cause: "its snapshots fail",
+                    remedy: "repair its disk or memory, and then release a lock that dlock status still shows"
+                )
             // A refusal may mean that another client was faster. The next status shows that.
             case .start: _ = try await calls.replies(to: [RedisCommand("BGSAVE")], on: connection)
             case .wait: break

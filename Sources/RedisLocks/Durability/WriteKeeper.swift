@@ -26,6 +26,7 @@ final class WriteKeeper: Sendable {
     }
 
     private let main: ScriptCalls
+    private let queue: QueueClient
     private let sentinels: SentinelDialer?
     private let tasks: BackgroundTasks
     private let makeCalls: @Sendable () -> ScriptCalls
@@ -34,11 +35,13 @@ final class WriteKeeper: Sendable {
     /// `makeCalls` makes connections beside the main ones, which must not be held up.
     init(
         _ main: ScriptCalls,
+        _ queue: QueueClient,
         sentinels: SentinelDialer?,
         tasks: BackgroundTasks,
         makeCalls: @escaping @Sendable () -> ScriptCalls
     ) {
         self.main = main
+        self.queue = queue
         self.sentinels = sentinels
         self.tasks = tasks
         self.makeCalls = makeCalls
@@ -75,8 +78,16 @@ final class WriteKeeper: Sendable {
         let reply = try await request(calls)
         guard isChange(reply.value) else { return reply }
         if reply.connection !== connection { plan = try await self.plan(for: write, in: slot, on: reply.connection) }
+        if plan.disk == .snapshot { markHoldersInSnapshot() }
         try await wait(by: plan, on: reply.connection)
         return reply
+    }
+
+    /// The snapshot of a job has the job's own lock. After a crash, a long lease would block the next runs.
+    private func markHoldersInSnapshot() {
+        for holder in queue.holders where main.configuration.outlastsPause(holder.claimant.ttl) {
+            holder.markInSnapshot()
+        }
     }
 
     /// Waits for a snapshot, on a server that needs one. Replicas and an append-only file get a removal by themselves.
@@ -87,7 +98,7 @@ final class WriteKeeper: Sendable {
         guard try KeepingPlan(for: write, facts, grace: main.configuration.restartGrace).disk == .snapshot else {
             return
         }
-        try await wait(by: KeepingPlan(disk: .snapshot, replicas: 0), on: connection)
+        try await wait(by: .snapshotAlone, on: connection)
     }
 
     private func ownCalls() throws(RequestFailure) -> ScriptCalls {
@@ -113,6 +124,8 @@ final class WriteKeeper: Sendable {
         let facts = try await facts(on: connection)
         if facts["role"] == "slave" { throw UnconfirmedWrite("the server has become a replica") }
         var plan = try KeepingPlan(for: write, facts, grace: configuration.restartGrace)
+        // If the cause lasts, this fails before the write.
+        if plan.disk == .snapshot, facts.hasFailedSnapshot { try await wait(by: .snapshotAlone, on: connection) }
         if plan.canEvict { state.withLock { $0.hasMetEvictingServer = true } }
         let listed = try await ListedReplicas(calls: main, sentinels: sentinels).count(of: slot, at: connection)
         plan.replicas = max(plan.replicas, listed, configuration.requiredReplicas)

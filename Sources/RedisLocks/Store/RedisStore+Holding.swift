@@ -187,6 +187,11 @@ extension RedisStore {
 
     func noteRequest(_ bytes: [UInt8], under claim: LockClaim, keptFor time: Duration) throws -> WriteNoteRequest {
         let keys = try keys(of: claim.name)
+        guard claim.name.text != LockKeys.serverMarkName else {
+            throw LockError.invalid(
+                "\"\(claim.name)\" is reserved for the mark of the server; give the job another name"
+            )
+        }
         // The volatile-* policies evict only keys with an expiry.
         let canEvict = durability.hasMetEvictingServer || calls.restartGuard(of: keys.slot)?.answer?.canEvict == true
         return WriteNoteRequest(note: bytes, owner: claim.owner, keys: keys, keptFor: canEvict ? nil : time)

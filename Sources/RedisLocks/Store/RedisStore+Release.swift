@@ -13,10 +13,10 @@ extension RedisStore {
     /// queue gets the lock when the key expires. A repeated request may shorten the time, and never extends it.
     public func release(_ claim: LockClaim, after delay: Duration) async throws -> ClaimRemoval {
         _ = try keys(of: claim.name)
-        let attached = queue.holder(claim.owner).flatMap { $0.isAttached ? $0.claimant.ttl : nil }
+        let savedTTL = queue.holder(claim.owner).flatMap { $0.isAttached || $0.isInSnapshot ? $0.claimant.ttl : nil }
         let removal = try await queue.release(claim, after: delay, on: self)
-        if let attached, removal == .removed {
-            await saveRemoval(of: .detachedLease(ttl: attached), beside: claim.name)
+        if let savedTTL, removal == .removed {
+            await saveRemoval(of: .detachedLease(ttl: savedTTL), beside: claim.name)
         }
         return removal
     }

@@ -36,8 +36,14 @@ extension RedisStore: RestartAware {
     package func saveRemoval(of write: DurableWrite, beside name: LockName) async {
         // A lease that returns blocks others for no longer than the pause does anyway. The guard of a killed `dlock`
         // releases such leases, and a plain lock must cost no snapshot.
-        if case .detachedLease(let ttl) = write, !configuration.mustKeep(.deferredRelease(delay: ttl)) { return }
+        if case .detachedLease(let ttl) = write, !configuration.outlastsPause(ttl) { return }
         guard configuration.mustKeep(write), let slot = try? keys(of: name).slot else { return }
-        try? await durability.save(write, in: slot)
+        // Also for a cancelled caller: a signal during one snapshot is a usual reason for the removal.
+        let done = Latch<Void>()
+        tasks.start { [durability] in
+            try? await durability.save(write, in: slot)
+            done.open(())
+        }
+        _ = await done.value(for: done.enter())
     }
 }

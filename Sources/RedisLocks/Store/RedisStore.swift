@@ -104,10 +104,10 @@ public final class RedisStore: LockStore {
         calls = routers.calls(listeningTo: texts.channel, events: router.events)
         replication = Replication(configuration, routers, assisting: calls)
         majority = routers.majorityWatch(for: calls)
-        durability = WriteKeeper(calls, sentinels: routers.sentinels, tasks: tasks) { [routers, calls] in
+        queue = QueueClient(configuration, on: platform, timers: timers, capabilities: capabilities)
+        durability = WriteKeeper(calls, queue, sentinels: routers.sentinels, tasks: tasks) { [routers, calls] in
             routers.calls(assisting: calls)
         }
-        queue = QueueClient(configuration, on: platform, timers: timers, capabilities: capabilities)
         watch = HolderWatch(calls: calls, queue: queue, timers: timers, tasks: tasks)
         let mayFailOver = configuration.topology != .server || configuration.namesGroup
         repeater =

@@ -72,6 +72,42 @@ import Testing
         }
     }
 
+    @Test(arguments: [Write.mark, .sequence])
+    func `The long lease of finished work does not return with its snapshot`(_ write: Write) async throws {
+        try await TestRedisServer.with(.system, .init(persistence: .stock)) { server in
+            var configuration = LockConfiguration()
+            configuration.ttl = Self.day
+            configuration.releaseTimeout = waitTimeout
+            let store = try RedisStore(server.url + TestRedisServer.longTimeouts)
+            try await closing(LockService(store, configuration: configuration)) { try await write.make($0) }
+            try await server.kill()
+            try await server.start()
+            #expect(try await server.command(["EXISTS", "job"]) == .integer(0))
+        }
+    }
+
+    @Test(arguments: [Write.mark, .sequence])
+    func `A cancellation during the snapshot undoes the write, also on disk`(_ write: Write) async throws {
+        try await TestRedisServer.with(.system, .init(persistence: .stock)) { server in
+            try await RedisProxy.with(server) { proxy in
+                let snapshot = proxy.when(.holdReply) { $0.name == "BGSAVE" && $0.words.count == 1 }
+                var configuration = LockConfiguration()
+                configuration.releaseTimeout = waitTimeout
+                let store = try RedisStore("redis://\(proxy.address)" + TestRedisServer.longTimeouts)
+                try await closing(LockService(store, configuration: configuration)) { client in
+                    let work = Task { try await write.make(client) { Issue.record("the work has begun") } }
+                    try await snapshot.happened()
+                    work.cancel()
+                    snapshot.letGo()
+                    await #expect(throws: CancellationError.self) { try await work.value }
+                }
+            }
+            try await server.kill()
+            try await server.start()
+            #expect(try await !withClient(server.url, "", write.isRemembered))
+        }
+    }
+
     @Test func `Jobs share their snapshots, and other work takes none`() async throws {
         try await TestRedisServer.with(.system, .init(persistence: .stock)) { server in
             try await withClient(server.url) { client in
@@ -167,6 +203,14 @@ import Testing
                 }
             }
             #expect(try await server.info("rdb_saves") == "3")
+            try await server.must("CONFIG", "SET", "stop-writes-on-bgsave-error", "no")
+            try await withClient(server.url, "&prefix=other:") { client in
+                await expectError("storeFailed", saying: "its snapshots fail") {
+                    try await Write.outcome.make(client) { Issue.record("the work has begun") }
+                }
+            }
+            try await StoreKind.redis.diagnose(server.url + TestRedisServer.longTimeouts, ttl: .seconds(300))
+                .expect(.warning, "persistence", saying: "has failed")
             try await server.kill()
         }
     }
