@@ -72,7 +72,7 @@ def key_commands(client: redis.Redis, key: str) -> Iterator[list[str]]:
 
     [life], [kind] = ask("PTTL", key), ask("TYPE", key)
     if kind == "string":
-        yield ["SET", key, *ask("GET", key), "PX", life]
+        yield ["SET", key, *ask("GET", key), *([] if life == "-1" else ["PX", life])]
         return
     if kind == "zset":
         for member in ask("ZRANGE", key, "0", "-1"):
@@ -92,23 +92,19 @@ def write_keys(server: RedisServer, path: Path, pattern: str = "*") -> None:
     write(path, title, [["TIME", f"{seconds}{int(microseconds):06}"], *commands])
 
 
-def begin_restart_grace(dlock: str, url: str) -> None:
-    Client(dlock, f"{url}?restart-grace={TTL}&timeout=1m").run("run", "--no-wait", "job", "--", "true", code=75)
-
-
 def make_redis(dlock: str, folder: Path) -> None:
     with ExitStack() as stack:
-        server = RedisServer(stack)
+        server = RedisServer(stack, "appendonly yes")
+        # The mark must be one that dlock has written.
+        server.ask("DEL", *server.ask("KEYS", "*").split())
         client = Client(dlock, server.url)
         hold_leases(client, folder)
-        begin_restart_grace(dlock, server.url)
         write_keys(server, folder / "keys")
         client.end()
     with ExitStack() as stack:
         cluster = start_cluster(stack, primaries=1)
-        begin_restart_grace(dlock, cluster.url)
-        # Sixteen of the 16,384.
-        write_keys(cluster.primary, folder / "cluster-marks", "*{??0110100101??}*")
+        Client(dlock, cluster.url).run("run", "job", "--", "true")
+        write_keys(cluster.primary, folder / "cluster-marks", "*dlock-server*")
 
 
 def hold_on_zookeeper(client: Client, modes: list[str]) -> None:

@@ -118,7 +118,7 @@ import Testing
                 try proxied.start($0, leases[$1])
             }
             for command in commands { try await command.waitForErrors("waiting for the store: ") }
-            let impatient = try await proxied.run("renew", "--store", proxied.store + "?connect-wait=100ms", leases[0])
+            let impatient = try await proxied.run("renew", "--store", proxied.store + "&connect-wait=100ms", leases[0])
             #expect(impatient.exitCode == 69)
             try proxy.accept()
             for (command, code) in zip(commands, [0, 0, 0, 80] as [Int32]) {

@@ -26,7 +26,7 @@ import Testing
 
     @Test func `A lock of another program is seen, waited for, and released by force`() async throws {
         try await with { server, dlock in
-            #expect(try await server.command(["SET", "x", "token"]).text == "OK")
+            #expect(try await server.command(["SET", "x", "token", "PX", "900000"]).text == "OK")
             #expect(try await dlock.run("status", "x").output.contains("another program's lock"))
             let busy = try await dlock.run("run", "--no-wait", "x", "--", "echo", "ran")
             #expect(busy.exitCode == 75)

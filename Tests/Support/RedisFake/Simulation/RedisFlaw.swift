@@ -74,13 +74,18 @@ enum RedisFlaw: String, CaseIterable {
     var firstSeed: UInt64 {
         switch self {
         case .unconditionalRelease, .heartbeatForOther: 1
-        case .lateDeadline, .noRestartGrace: 2
+        case .lateDeadline: 2
+        case .noRestartGrace: 14
+        case .unnoticedRestart: 42
+        case .unnoticedPromotion: 8
+        case .unnoticedEviction: 16
         case .mixedAnswers: 4
-        case .slowClock, .keepsForEver: 5
-        case .droppedReply: 10
-        case .carriesOn: 7
+        case .keepsForEver: 5
+        case .slowClock: 7
+        case .droppedReply: 23
+        case .carriesOn: 8
         case .unconditionalAcquire: 21
-        case .falseConfirmation: 22
+        case .falseConfirmation: 23
         case .deadHandOver: 47
         case .ignoredWithdrawal, .unfairQueue: 71
         case .ignoredRelease: 41

@@ -26,7 +26,7 @@ struct RedisUnderTest: ServerUnderTest {
         let user = client.passwordFile == nil ? "" : "alice@"
         // A server of the test's own may restart, and `RestartGraceTests` has the pause after that. Elsewhere a long
         // grace leaves long leases as they are.
-        let grace = server.options.persistence == .none ? "1h" : "off"
+        let grace = server.options.persistence == .none ? "3600s" : "off"
         let own: KeyValuePairs = ["connect-timeout": client.requestTimeout?.writtenText, "restart-grace": grace]
         return "\(scheme)://\(user)\(hosts(for: client))"
             + ClientOptions.query(client.timeouts, client.credentials, own)
