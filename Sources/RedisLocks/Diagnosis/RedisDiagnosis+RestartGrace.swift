@@ -8,7 +8,7 @@ extension RedisDiagnosis {
     )
 
     /// Checks the primary of a lock as each client does. That writes its mark, and so starts a pause that is due.
-    func restartGrace(beside keys: LockKeys, _ store: RedisStore) async throws -> Finding {
+    func restartGrace(beside keys: LockKeys, _ facts: ServerFacts, _ store: RedisStore) async throws -> Finding {
         let restartGuard: RestartGuard?
         do {
             restartGuard = try await store.calls.settledGuard(of: keys.slot, until: store.calls.standardDeadline)
@@ -25,7 +25,8 @@ extension RedisDiagnosis {
         if let pause = restartGuard.pause, pause.remaining >= configuration.requestTimeout {
             return Self.restartGrace.warning(pause.reason, remedy: "Wait for that long.")
         }
-        guard restartGuard.answer?.hidesRun == false else {
+        // The mark alone proves nothing: a user with more rights may have written it.
+        guard restartGuard.answer?.hidesRun == false, facts["run_id"] != nil else {
             return Self.restartGrace.unseen(
                 "INFO does not show restarts, so only the loss of the server's mark starts a pause",
                 remedy: "Give the user +info. If a service hides it, check fencing tokens."

@@ -92,7 +92,10 @@ struct RedisDiagnosis: Sendable {
             )
             let failover = FailoverRules(primary: facts, configuration: configuration)
             findings += commands + ServerRules(facts, configuration, ttl: checkup.ttl).findings
-            findings.append(try await restartGrace(beside: keys, store))
+            // A cluster that is down would refuse the check until its timeout.
+            if facts["cluster_state"] != "fail" {
+                findings.append(try await restartGrace(beside: keys, facts, store))
+            }
             findings += failover.findings + [try await primary.clock()]
             let others = try await successors(of: primary, facts, slot: keys.slot, sentinels).filter {
                 $0 != primary.name

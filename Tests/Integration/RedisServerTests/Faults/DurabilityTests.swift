@@ -150,6 +150,8 @@ import Testing
     @Test(arguments: [Write.mark, .sequence, .detachedLease])
     func `A replica that stays behind fails the write, which is undone`(_ write: Write) async throws {
         try await TestRedisServer.withPair { primary, replica in
+            // The primary notices the end of the first transfer later than the replica does.
+            try await waitUntil("an online replica") { try await primary.info("slave0")?.contains("online") == true }
             try await replica.pause()
             defer { replica.resume() }
             var configuration = LockConfiguration()
