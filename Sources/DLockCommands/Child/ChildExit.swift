@@ -17,13 +17,14 @@ enum ChildExit: Sendable, Hashable {
 
     /// Whether a signal ended the command, or a command that it was waiting for: a shell whose foreground job dies of a
     /// signal exits with 128 plus the number of the signal. Ctrl-C reaches a command that has the terminal without
-    /// passing through this process.
-    var wasEndedOnPurpose: Bool {
-        [SIGINT, SIGQUIT, SIGTERM, SIGHUP, SIGKILL].contains(exitCode - 128)
-    }
+    /// passing through this process. A crash counts too, since it leaves no process behind on purpose.
+    var wasEndedBySignal: Bool { Self.signals.contains(exitCode - 128) }
 
-    /// Whether another process has ended the command, and not the terminal, which reaches its whole process group.
-    var wasEndedFromAfar: Bool { wasEndedOnPurpose && !wasEndedAtTerminal }
+    /// All signals, with Linux's real-time ones. Higher exit codes, such as 255, are the command's own.
+    private static let signals: ClosedRange<Int32> = 1...64
+
+    /// Whether the signal has reached only the command. A signal of the terminal reaches its whole process group.
+    var wasEndedAlone: Bool { wasEndedBySignal && !wasEndedAtTerminal }
 
     /// Whether the user at the terminal has ended the command, or has gone; also if it is a shell whose foreground job
     /// was ended so.

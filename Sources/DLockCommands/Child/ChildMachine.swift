@@ -126,7 +126,7 @@ extension ChildMachine {
     /// they are to end with the command. After a command that was ended, the rest of its group is about to end, and the
     /// lock lasts until it has.
     private mutating func ended(_ exit: ChildExit) -> [Effect] {
-        let wasEnded = order != nil || wasAskedToEnd || exit.wasEndedOnPurpose
+        let wasEnded = order != nil || wasAskedToEnd || exit.wasEndedBySignal
         guard wasEnded || endsBackground else { return finish(exit) }
         phase = .draining(exit)
         guard wasEnded else { return [.send(SIGTERM), .send(SIGCONT), .limitGroup, .awaitGroup] }
@@ -146,9 +146,9 @@ extension ChildMachine {
         case .received(let signal): return [.send(signal)]
         case .ordered(let new): return ordered(new)
         case .groupEnded: return finish(exit)
-        // Another process has ended the command alone, so that no request to end has reached the others. They would be
-        // killed unasked.
-        case .groupLingers: return wasAskedToEnd || order != nil || !exit.wasEndedFromAfar ? [] : [.askGroup]
+        // The command has crashed, or another process has ended it alone. No request to end has reached the others, so
+        // they would be killed unasked.
+        case .groupLingers: return wasAskedToEnd || order != nil || !exit.wasEndedAlone ? [] : [.askGroup]
         case .groupLimitReached: return ordered(.kill)
         case .stopped, .continued, .ended, .resumed, .stopRefused: return []
         }

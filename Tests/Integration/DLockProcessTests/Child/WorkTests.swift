@@ -82,10 +82,8 @@ import Testing
         _ = try await holder.finished()
     }
 
-    @Test(arguments: [SIGTERM, SIGKILL])
-    func `The next holder waits for what is left of a command that another process has killed`(
-        _ signal: Int32
-    ) async throws {
+    @Test(arguments: [SIGTERM, SIGKILL, SIGALRM, SIGUSR1])
+    func `The next holder waits for what is left of a command that has died of a signal`(_ signal: Int32) async throws {
         let holder = try tool.start("run", "--kill-after", "200ms", "name", "--", "sh", scratch.file("script"))
         #expect(await eventually { haveAllBegun })
         // Once its parent is dead, the worker with its own session cannot be told from a daemon.

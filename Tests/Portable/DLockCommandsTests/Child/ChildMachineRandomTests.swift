@@ -65,7 +65,7 @@ import Testing
             }
             switch event {
             case .ended(let exit) where !isFinished && !isDraining:
-                if isOrdered || mustDrain || exit.wasEndedOnPurpose {
+                if isOrdered || mustDrain || exit.wasEndedBySignal {
                     #expect(actions.last == .awaitGroup, "seed \(seed)")
                     let limit: ChildMachine.Effect = isOrdered ? .limitGrace : .limitGroup
                     #expect(actions.first == (isKilled ? .send(SIGKILL) : limit), "seed \(seed)")

@@ -62,8 +62,16 @@ extension ChildMachineTests {
         Scenario(
             "the modes are restored if a signal killed the child",
             hasTerminal: true,
-            Step(.ended(.signalled(SIGSEGV)), .takeTerminal(restoringModes: true), .finish(.signalled(SIGSEGV)))
+            Step(.ended(.signalled(SIGSEGV)), .limitGroup, .awaitGroup),
+            Step(.groupEnded, .takeTerminal(restoringModes: true), .finish(.signalled(SIGSEGV)))
         ),
+        Scenario(
+            "the workers of a shell whose foreground job has crashed are asked to end",
+            Step(.ended(.exited(128 + SIGABRT)), .limitGroup, .awaitGroup),
+            Step(.groupLingers, .askGroup),
+            Step(.groupEnded, .finish(.exited(128 + SIGABRT)))
+        ),
+        Scenario("an exit code above those of signals is no crash", Step(.ended(.exited(255)), .finish(.exited(255)))),
         Scenario(
             "a command that was asked to end is waited for with its whole group",
             Step(.received(SIGTERM), .send(SIGTERM)),
