@@ -6,9 +6,10 @@ import NetworkSupport
 /// The login to a PostgreSQL server, from the startup message to the first `ReadyForQuery`: a state machine without
 /// I/O.
 ///
-/// The server chooses the method, but three rules hold whatever it asks for:
+/// The server chooses the method, but these rules hold whatever it asks for:
 ///
-/// - A clear-text password is sent only with TLS, or to this machine.
+/// - A clear-text password is sent only to this machine, or with TLS to a server that is verified.
+/// - With `require_auth=password`, any server with TLS gets it. As in libpq, no other method is accepted then.
 /// - Once SCRAM has begun, the server must prove that it knows the password, and cannot change to another method.
 /// - With `channel_binding=require`, only SCRAM-SHA-256-PLUS is accepted.
 struct Login: Sendable {
@@ -111,15 +112,24 @@ struct Login: Sendable {
         switch kind {
         case 3:
             try use(.clearText)
-            guard certificate != nil || isLocal else {
-                throw ConnectionFailure(.denied, "it asks for a clear-text password without TLS; use TLS or SCRAM")
-            }
+            try checkRecipientOfClearText()
             return try password()
         case 5:
             try use(.md5)
             let stored = String(hex: Insecure.MD5.hash(data: Array((try password() + configuration.role).utf8)))
             return "md5" + String(hex: Insecure.MD5.hash(data: Array(stored.utf8) + salt))
         default: throw Self.unknownMethod
+        }
+    }
+
+    private func checkRecipientOfClearText() throws(ConnectionFailure) {
+        if isLocal { return }
+        guard certificate != nil else {
+            throw ConnectionFailure(.denied, "it asks for a clear-text password without TLS; use TLS or SCRAM")
+        }
+        guard configuration.tls?.verification == .full || configuration.requiresClearTextLogin else {
+            let remedy = "add sslmode=verify-full to the URL, or require_auth=password to trust any server"
+            throw ConnectionFailure(.denied, "it asks for a clear-text password, and is not verified; \(remedy)")
         }
     }
 
@@ -139,9 +149,13 @@ struct Login: Sendable {
         return .send(message)
     }
 
-    /// Records the method, and refuses one without channel binding if that is required.
+    /// Records the method, and refuses it if the configuration requires another one.
     private mutating func use(_ chosen: Method) throws(ConnectionFailure) {
         method = chosen
+        if configuration.requiresClearTextLogin, method != .clearText {
+            let remedy = "require_auth=password accepts only a clear-text password; leave it out"
+            throw ConnectionFailure(.denied, "the login would use \(method.rawValue); \(remedy)")
+        }
         guard configuration.channelBinding == .require, method != .boundScram else { return }
         let remedy = "channel_binding=require needs TLS and SCRAM-SHA-256-PLUS"
         throw ConnectionFailure(.denied, "the login would use \(method.rawValue); \(remedy)")

@@ -14,16 +14,21 @@ struct LibpqSettings {
         "host": "PGHOST", "port": "PGPORT", "user": "PGUSER", "dbname": "PGDATABASE", "passfile": "PGPASSFILE",
         "options": "PGOPTIONS", "application_name": "PGAPPNAME", "connect_timeout": "PGCONNECT_TIMEOUT",
         "sslmode": "PGSSLMODE", "channel_binding": "PGCHANNELBINDING", "sslrootcert": "PGSSLROOTCERT",
-        "sslcert": "PGSSLCERT", "sslkey": "PGSSLKEY",
+        "sslcert": "PGSSLCERT", "sslkey": "PGSSLKEY", "require_auth": "PGREQUIREAUTH",
     ]
 
     /// Keywords that this driver lacks, with their harmless values. Any other value is refused.
     private static let unsupported: [(name: String, variable: String, allowed: [String])] = [
-        ("service", "PGSERVICE", []), ("hostaddr", "PGHOSTADDR", []), ("require_auth", "PGREQUIREAUTH", []),
+        ("service", "PGSERVICE", []), ("hostaddr", "PGHOSTADDR", []),
         ("requirepeer", "PGREQUIREPEER", []), ("sslcrl", "PGSSLCRL", []), ("sslcrldir", "PGSSLCRLDIR", []),
         ("requiressl", "PGREQUIRESSL", ["0"]), ("sslcertmode", "PGSSLCERTMODE", ["allow"]),
         ("gssencmode", "PGGSSENCMODE", ["disable", "prefer"]),
         ("ssl_min_protocol_version", "PGSSLMINPROTOCOLVERSION", ["TLSv1", "TLSv1.1", "TLSv1.2"]),
+    ]
+
+    /// Keywords of logins and keys that this driver lacks. They have no variables.
+    private static let unsupportedLogins = [
+        "oauth_issuer", "oauth_client_id", "oauth_client_secret", "oauth_scope", "sslpassword",
     ]
 
     /// Keywords without effect here: tuning of libpq, and what ORMs and providers add for themselves. Locks always need
@@ -35,11 +40,16 @@ struct LibpqSettings {
         "socket_timeout", "statement_cache_size", "prepared_statement_cache_size", "encoding", "prepared_statements",
         "ApplicationName", "connectTimeout", "currentSchema", "prepareThreshold", "reWriteBatchedInserts",
         "socketTimeout", "stringtype", "tcpKeepAlive", "loginTimeout", "targetServerType", "target_session_attrs",
-        "krbsrvname", "ssl_max_protocol_version",
+        "krbsrvname", "ssl_max_protocol_version", "min_protocol_version", "max_protocol_version", "sslkeylogfile",
+        "gssdelegation", "uselibpqcompat", "TimeZone", "timezone", "statement_timeout", "binary_parameters",
+        "default_query_exec_mode", "statement_cache_capacity", "pool_max_conns", "pool_min_conns",
+        "pool_max_conn_lifetime", "pool_max_conn_idle_time", "pool_health_check_period", "x-migrations-table",
+        "x-migrations-table-quoted", "x-statement-timeout", "x-multi-statement", "x-multi-statement-max-size",
     ]
 
     static let names =
-        variables.keys.sorted() + unsupported.map(\.name) + ignored + ["password", "pgbouncer", "ssl", "sslaccept"]
+        variables.keys.sorted() + unsupported.map(\.name) + unsupportedLogins + ignored
+        + ["password", "pgbouncer", "ssl", "sslaccept"]
     /// The default folders of the server's socket: that of Linux distributions, and that of other builds.
     static let socketFolders = ["/var/run/postgresql", "/tmp"]
 
@@ -92,6 +102,9 @@ struct LibpqSettings {
     }
 
     private func refuseUnsupported(_ environment: (String) -> String?) throws(LockError) {
+        if let name = Self.unsupportedLogins.first(where: values.keys.contains) {
+            throw .invalid("\(name) is not supported; log in with a password, or a key without a passphrase")
+        }
         for (name, variable, allowed) in Self.unsupported {
             guard let value = values[name] ?? environment(variable), !value.isEmpty, !allowed.contains(value) else {
                 continue

@@ -32,10 +32,26 @@ extension PostgresConfiguration: ServerConfiguration {
             .choice("pooler", \.pooler, "the pooler's mode; with transaction, or if auto finds a pooler, clients poll"),
             .choice("sslmode", \.sslMode, "whether TLS is used and verified, as in libpq"),
             .choice("channel_binding", \.channelBinding, "whether the login is bound to the TLS connection"),
+            requireAuthOption,
             .timeout,
             .timeout("connect-timeout", \.connectTimeout, explicit: \.connect, "the timeout of one connection attempt"),
             .connectWait,
         ] + URLOption.security
+
+    private static let requireAuthOption: URLOption<Self> = {
+        let option = StoreOption(
+            name: "require_auth",
+            takes: "only password",
+            example: "password",
+            meaning: "the login must use a clear-text password, which a server with TLS then gets unverified"
+        )
+        return URLOption(option) { (value, configuration) throws(LockError) in
+            guard value == "password" else { throw option.invalidValue }
+            configuration.requiresClearTextLogin = true
+        } written: {
+            $0.requiresClearTextLogin ? "password" : nil
+        }
+    }()
 
     package var currentPasswords: [String?] { serverNames.map { try? password(for: $0) } }
 

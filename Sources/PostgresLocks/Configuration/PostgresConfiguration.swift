@@ -70,6 +70,9 @@ public struct PostgresConfiguration: Hashable, Sendable {
     public var certificates = ServerTLS()
     /// Whether the login is bound to the TLS connection.
     public var channelBinding = ChannelBinding.prefer
+    /// libpq's `require_auth=password`: the login must use a clear-text password, and a server with TLS gets it even if
+    /// it is not verified. Otherwise only a verified server does, or one on this machine.
+    public var requiresClearTextLogin = false
     /// The name of the connection in `pg_stat_activity`.
     public var applicationName = "dlock"
     /// Command-line options for the server process: libpq's `options`.

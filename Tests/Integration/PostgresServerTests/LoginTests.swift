@@ -51,6 +51,7 @@ import Testing
                 ("app:sesame", "sslmode=verify-full&\(root)&server-name=db.test", "boundScram tls"),
                 ("app:sesame", "sslmode=require&host=\(server.folder.path)", "scram"),
                 ("old:sesame", "", "md5 tls"), ("plain:sésame", "", "clearText tls"),
+                ("plain:sésame", "require_auth=password", "clearText tls"),
                 ("Test%20client", "sslcert=\(own.client.certificate)&sslkey=\(own.client.key)", "none tls"),
             ] {
                 #expect(try await login(server, as: user, query) == expected, "\(user) \(query)")
@@ -61,6 +62,8 @@ import Testing
                 ("app:sesame", "sslmode=verify-ca&\(wrongRoot)", "unreachable", "not trusted"),
                 ("app:sesame", "sslmode=require&\(wrongRoot)", "unreachable", "not trusted"),
                 ("bare:sésame", "sslmode=require", "denied", "pg_hba.conf"),
+                ("app:sesame", "require_auth=password", "denied", "SCRAM"),
+                ("admin", "require_auth=password", "denied", "no password"),
                 ("old:sesame", "channel_binding=require", "denied", "MD5"),
                 ("admin", "channel_binding=require", "denied", "no password"),
             ] {

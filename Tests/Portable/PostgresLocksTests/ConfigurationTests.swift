@@ -43,6 +43,10 @@ import Testing
         ("postgres://db?sslmode=require&sslaccept=strict&socket_timeout=5", "db:5432?sslmode=verify-full"),
         ("postgresql+psycopg://u:p@db/x?serverVersion=16&charset=utf8", "u@db:5432/x"),
         ("jdbc:postgresql://db/x?user=a+b&ssl=true&currentSchema=s", "a%20b@db:5432/x?sslmode=verify-full"),
+        ("postgres://db?require_auth=password", "db:5432?require_auth=password"),
+        ("postgres://db?max_protocol_version=latest&sslkeylogfile=/dev/null&gssdelegation=0", "db:5432"),
+        ("postgres://db?sslmode=require&uselibpqcompat=true&x-migrations-table=v", "db:5432?sslmode=require"),
+        ("host=db TimeZone=Europe/Berlin pool_max_conns=4", "db:5432"),
         ("host=a port = 7  dbname='x y' host=b,c user=u password=p lock-schema=s", "u@b:7,c:7/x%20y?lock-schema=s"),
     ])
     func `A URL means what it means in libpq, and is written back without its password`(_ url: String, _ rest: String)
@@ -73,7 +77,8 @@ import Testing
         ("a,b,c?port=1,2", "one for each"), ("db:x", "port"), ("db/%zz", "hexadecimal"),
         ("db?connect_timeout=x", "seconds"),
         ("db?lock-schema=a%22b", "lock-schema"), ("db?ssl=maybe", "sslmode"), ("[]", "IPv6"),
-        ("db?sslfactory=any", "sslfactory"),
+        ("db?sslfactory=any", "sslfactory"), ("db?require_auth=md5", "require_auth takes only"),
+        ("db?oauth_scope=x", "oauth_scope is not supported"), ("db?sslpassword=x", "sslpassword is not supported"),
     ])
     func `The error for an invalid URL names the mistake, but not the password`(_ rest: String, _ words: String) async {
         #expect(

@@ -71,6 +71,28 @@ import Testing
         #expect(try local.received(step(3)) == .send(ByteBuffer(string: "p\0\0\0\u{B}secret\0")))
     }
 
+    @Test(arguments: [
+        ("sslmode=prefer", false), ("sslmode=require", false), ("sslmode=verify-full", true),
+        ("sslmode=require&sslrootcert=/ca", true), ("require_auth=password", true),
+    ])
+    func `Another machine gets a clear-text password only if it is verified, or the URL says so`(
+        _ query: String,
+        isSent: Bool
+    ) throws {
+        let url = "postgres://app@db/shop?\(query)"
+        let configuration = try PostgresConfiguration(url: url, fallbackPasswordVariable: nil) { _ in nil }
+        var login = Login(configuration, isLocal: false, nonce: "abc") { "secret" }
+        var withoutTLS = login
+        #expect(throws: ConnectionFailure.self) { try withoutTLS.received(step(3)) }
+        login.certificate = [1]
+        guard !isSent else {
+            #expect(try login.received(step(3)) == .send(ByteBuffer(string: "p\0\0\0\u{B}secret\0")))
+            return
+        }
+        let failure = #expect(throws: ConnectionFailure.self) { try login.received(step(3)) }
+        #expect(failure?.kind == .denied && failure?.reason.contains("sslmode=verify-full") == true)
+    }
+
     /// Bytes that come with the answer are not protected by TLS, so anyone on the path could have written them.
     @Test(arguments: [("S", true), ("SR\0\0\0\u{8}\0\0\0\0", false), ("N", false), ("Eforged", false)])
     func `TLS begins only if the server answers the TLS request with the single byte S`(
