@@ -16,8 +16,10 @@ package protocol ServerConfiguration: Sendable {
     static var greetsOneByOne: Bool { get }
     /// The options that a URL can have after the question mark.
     static var options: [URLOption<Self>] { get }
-    /// Further options of a URL, which the configuration reads by itself.
+    /// Further options of a URL, which the configuration reads by itself, or ignores.
     static var otherOptionNames: [String] { get }
+    /// The user that a connection has without a login. A URL may name it without a password.
+    static var userWithoutLogin: String? { get }
     /// Whether the driver starts TLS on an open connection; see ``Transport/startTLS()``.
     static var negotiatesTLS: Bool { get }
     /// The pause between logins that a server keeps rejecting.
@@ -70,6 +72,7 @@ extension ServerConfiguration {
     static var plainScheme: String { schemes[0] }
     static var tlsScheme: String { schemes.dropFirst().first ?? plainScheme }
     package static var otherOptionNames: [String] { [] }
+    package static var userWithoutLogin: String? { nil }
     package static var negotiatesTLS: Bool { false }
     package static var longestLoginPause: Duration { .seconds(4) }
     package static func isOtherNotation(_ text: String) -> Bool { false }

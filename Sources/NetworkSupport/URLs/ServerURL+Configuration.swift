@@ -23,7 +23,7 @@ extension ServerURL {
             fallback: lacksUser ? nil : fallback,
             environment: environment
         )
-        guard password != nil || user == nil else {
+        guard password != nil || user == nil || user == Configuration.userWithoutLogin else {
             let more = fallback.map { ", or set \($0)" } ?? ""
             throw .invalid("a user for \(service) needs a password: use password-file or password-env\(more)")
         }

@@ -67,11 +67,11 @@ struct Greeter: Sendable {
         return "no answer within \(configuration.attemptTimeout.shortText)\(hint)"
     }
 
-    /// Adds the usual causes to the failure of a connection that the server closed without a reply.
+    /// Adds the usual causes to the failure of a connection that the server closed or reset without a reply.
     static func explain(_ end: ConnectionFailure, hasHeard: Bool) -> ConnectionFailure {
-        guard end.kind == .passing, !hasHeard, end.isClosedByServer else { return end }
+        guard end.kind == .passing, !hasHeard, end.isClosedByServer || end.isReset else { return end }
         var end = end
-        let guess = "it may have no room for another client (max number of clients), or require TLS"
+        let guess = "it may have no room for another client (max number of clients), or require TLS (rediss://)"
         end.reason += " without a reply: \(guess)"
         return end
     }

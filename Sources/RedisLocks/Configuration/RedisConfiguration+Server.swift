@@ -15,6 +15,17 @@ extension RedisConfiguration: ServerConfiguration {
     package static let needsUser = false
     package static let greetsOneByOne = false
     package static let usual = RedisConfiguration()
+    package static let userWithoutLogin: String? = "default"
+
+    /// Options that other drivers have in an application's URL, and that have no effect here. None selects another
+    /// server or other keys. Certificates are verified whatever these say, so none weakens a check either.
+    package static let otherOptionNames = [
+        "ssl_cert_reqs", "ssl_check_hostname", "family", "protocol", "encoding", "decode_responses", "socket_timeout",
+        "socket_connect_timeout", "socket_keepalive", "retry_on_timeout", "health_check_interval", "max_connections",
+        "dial_timeout", "read_timeout", "write_timeout", "max_retries", "pool_size", "pool_timeout", "min_idle_conns",
+        "max_idle_conns", "conn_max_idle_time", "conn_max_lifetime", "maxRetriesPerRequest", "enableReadyCheck",
+        "lazyConnect", "keepAlive",
+    ]
 
     package var serverNames: [ServerName] { addresses.map(\.serverName) }
 

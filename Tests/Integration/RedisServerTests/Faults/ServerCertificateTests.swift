@@ -20,6 +20,16 @@ import Testing
         ) ?? ""
     }
 
+    @Test func `A plain URL for a port with TLS gets the scheme as a hint`() async throws {
+        let certificates = try await TestCertificates.make(names: ["DNS:localhost"], flaw: .none)
+        try await TestRedisServer.with(.system, .init(tls: .init(certificates: certificates))) { server in
+            let url = "redis://127.0.0.1:\(try #require(server.tlsPort))\(TestRedisServer.longTimeouts)"
+            _ = try await closing(LockService(try RedisStore(url))) { client in
+                await expectError("unreachable", saying: "rediss://") { try await client.lock("job").tryAcquire() }
+            }
+        }
+    }
+
     @Test(arguments: [TestCertificates.Flaw.selfSigned, .none])
     func `A fingerprint trusts that certificate alone, whatever its name and issuer`(_ flaw: TestCertificates.Flaw)
         async throws

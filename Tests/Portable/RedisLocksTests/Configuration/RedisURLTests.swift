@@ -15,6 +15,12 @@ extension RedisConfiguration: AddressedConfiguration {}
     static let good: [(url: String, meaning: RedisConfiguration, publicURL: String?)] = [
         ("redis://localhost:6379", RedisConfiguration([local]), nil),
         ("redis://localhost", RedisConfiguration([local]), "redis://localhost:6379"),
+        ("redis://default@localhost", RedisConfiguration([local]), "redis://localhost:6379"),
+        ("redis://localhost?family=0&pool_size=5", RedisConfiguration([local]), "redis://localhost:6379"),
+        (
+            "rediss://localhost?ssl_cert_reqs=none", RedisConfiguration([local]) { $0.tls = RedisTLS() },
+            "rediss://localhost:6379"
+        ),
         ("REDIS://localhost/", RedisConfiguration([local]), "redis://localhost:6379"),
         ("redis://db_1.example.org:1", RedisConfiguration([.host("db_1.example.org", port: 1)]), nil),
         ("redis://[::1]:7000", RedisConfiguration([.host("::1", port: 7_000)]), nil),
@@ -134,6 +140,8 @@ extension RedisConfiguration: AddressedConfiguration {}
         ("redis://u%20v:x@a", "user"),
         ("redis://a?", "unknown option"), ("redis://a?nonsense=1", "\"nonsense\""),
         ("redis://a?Prefix=1", "did you mean prefix? There are db, prefix"),
+        ("redis://a?keyPrefix=x", "unknown option"), ("rediss://a?ssl_ca_certs=/ca", "unknown option"),
+        ("redis://a?restart_grace=1m", "did you mean restart-grace?"),
         ("redis://a?prefix", "is empty"), ("redis://a?prefix=", "is empty"), ("redis://a?prefix=a&", "unknown option"),
         ("redis://a?prefix=a&prefix=b", "twice"), ("redis://a?prefix=%4", "%25"),
         ("redis://a?prefix=\(String(repeating: "a", count: 257))", "up to 256 bytes"),
