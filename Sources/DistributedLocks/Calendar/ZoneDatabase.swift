@@ -34,9 +34,12 @@ struct ZoneDatabase: Sendable {
                 )
             }
             guard access("\(directory)/UTC", F_OK) == 0 else {
-                throw .invalid("the time zone \(quoted) needs the time zone database in \(directory); install tzdata")
+                let remedy = "install the system's package tzdata"
+                throw .invalid("the time zone \(quoted) needs the time zone database in \(directory); \(remedy)")
             }
-            throw .invalid("unknown time zone \(quoted); \(advice)")
+            // Node reports some zones by their former names, which Debian and Ubuntu have moved to another package.
+            let former = "A former name, such as Asia/Calcutta for Asia/Kolkata, may need the package tzdata-legacy"
+            throw .invalid("unknown time zone \(quoted); \(advice). \(former)")
         }
         guard let rules = ZoneRules(tzif: Array(bytes.prefix(count))) else {
             throw .invalid("\(excerpt(path)) is damaged, counts leap seconds, or is not a time zone; \(advice)")

@@ -32,6 +32,7 @@ import Testing
     }
 
     @Test(arguments: [
+        ("--once-each day --zone Asia/Nowhere", "tzdata-legacy"),
         ("--once-each day --zone Berlin", "unknown time zone \"Berlin\""), ("--zone UTC", "--zone needs --once-each"),
         ("--once-each 1d", "hour, day, week or month"), ("--once-each day --slot a", "contradict each other"),
         ("--once-each day --shared", "needs an exclusive lock"), ("--once-each day --zone ''", "is not a time zone"),

@@ -80,7 +80,7 @@ import Testing
         #expect(try database.rules(of: "UTC") == .utc)
         #expect(try database.rules(of: "Etc/UTC") == .utc)
         let error = #expect(throws: LockError.self) { try database.rules(of: "Europe/Berlin") }
-        #expect(error?.description.hasSuffix("install tzdata") == true)
+        #expect(error?.description.hasSuffix("install the system's package tzdata") == true)
     }
 
     @Test(arguments: [
