@@ -5,8 +5,9 @@ import Synchronization
 extension ZooKeeperStore {
     /// How many nodes are asked about in one go.
     private static let portion = 256
-    /// How many nodes of claims one request reads: some 300 KB, or less if frames are limited.
-    private var claimsPerRequest: Int { min(1_024, max(1, configuration.limits.frameLength / 2_048)) }
+    /// How many nodes of claims one request reads: some 300 KB, or less if frames are limited. From 3.8.8 and 3.9.7 on,
+    /// servers refuse more than 1,000 by default (`zookeeper.multiRead.maxOps`).
+    private var claimsPerRequest: Int { min(1_000, max(1, configuration.limits.frameLength / 2_048)) }
     /// So many are read one by one, since a server before 3.6 ends the connection at a request for several.
     private static let fewNodes = 4
 
