@@ -9,8 +9,14 @@
 // processes of `dlock hold`, do that so that `pgrep -f` and `pkill -f` do not match them by the arguments of `dlock`.
 // Nothing is written beyond the original arguments, so a longer title is truncated.
 
-/// The address of the null character after the last argument. Saved at the first call, which destroys the arguments.
-static char *end;
+/// The address of the null character after the last argument. The first call must precede any change of the arguments.
+static char *end_of_arguments(char *const *arguments, int count) {
+    static char *end;
+    if (end == NULL) {
+        end = arguments[count - 1] + strlen(arguments[count - 1]);
+    }
+    return end;
+}
 
 void dlock_title_set(const char *title) {
     int count;
@@ -20,9 +26,7 @@ void dlock_title_set(const char *title) {
     }
     // The kernel has stored the arguments contiguously.
     char *first = arguments[0];
-    if (end == NULL) {
-        end = arguments[count - 1] + strlen(arguments[count - 1]);
-    }
+    char *end = end_of_arguments(arguments, count);
     size_t room = (size_t)(end - first);
     memset(first, 0, room);
     if (room > 1) {
@@ -31,4 +35,49 @@ void dlock_title_set(const char *title) {
     }
     // If the last byte is not null, Linux shows only the first string, without the padding of null characters.
     *end = ' ';
+}
+
+/// Where the password of `scheme://user:password@host` begins; NULL if there is none.
+static char *password_before_host(char *text) {
+    char *authority = strstr(text, "://");
+    char *colon = authority == NULL ? NULL : strchr(authority + strlen("://"), ':');
+    return colon != NULL && strchr(colon, '@') != NULL ? colon + 1 : NULL;
+}
+
+/// Where the value of `password=` begins, in a query or among libpq's keywords; NULL if there is none.
+static char *password_option(char *text) {
+    for (char *name = strstr(text, "password"); name != NULL; name = strstr(name + 1, "password")) {
+        char *sign = name + strlen("password");
+        sign += strspn(sign, " \t\r\n");
+        if (*sign == '=') {
+            return sign + 1;
+        }
+    }
+    return NULL;
+}
+
+/// Overwrites the rest of an argument: in a malformed URL, nothing shows where the password ends.
+static void overwrite_from(char *password) {
+    if (password != NULL) {
+        memset(password, 'x', strlen(password));
+    }
+}
+
+void dlock_arguments_hide_passwords(void) {
+    int count;
+    char **arguments = (char **)dlock_arguments(&count);
+    if (arguments == NULL || count == 0) {
+        return;
+    }
+    end_of_arguments(arguments, count);
+    for (int index = 1; index < count; index++) {
+        char *before_host = password_before_host(arguments[index]);
+        char *option = password_option(arguments[index]);
+        char *copy = before_host != NULL || option != NULL ? strdup(arguments[index]) : NULL;
+        if (copy != NULL) {
+            arguments[index] = copy;
+            overwrite_from(before_host);
+            overwrite_from(option);
+        }
+    }
 }

@@ -72,6 +72,7 @@ public struct DLock: AsyncParsableCommand {
     ///
     /// To be called first thing on the main thread: signals must be blocked before any other thread exists.
     public static func runAndExit() -> Never {
+        dlock_arguments_hide_passwords()
         SignalSource.blockAll()
         if ProcessArguments().first == "hold" { forkAndHold() }
         dlock_process_leave_forked_thread(0) { _ in DLock.runCommandLine() }

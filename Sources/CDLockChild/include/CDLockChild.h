@@ -74,6 +74,10 @@ bool dlock_process_stop(bool with_group);
 /// @return the arguments, terminated by NULL; NULL if the C library does not tell.
 const char *const *dlock_arguments(int *count);
 
+/// Overwrites passwords in the command line that `ps` shows to every user. `dlock_arguments` still has them, in copies.
+/// To be called before any other thread exists.
+void dlock_arguments_hide_passwords(void);
+
 /// The environment of this process, as bytes.
 const char *const *dlock_environment(void);
 

@@ -103,17 +103,11 @@ extension StoreNaming {
         for text in warnings(about: choice) { write("warning: \(text)") }
     }
 
-    /// Likely mistakes: `DLOCK_STORE` is empty, or a password is among the arguments, which every user of this machine
-    /// can see.
+    /// Likely mistakes, such as an empty `DLOCK_STORE`.
     func warnings(about choice: StoreChoice) -> [String] {
         var texts = choice.store.warnings
         if case .none(let folder) = choice.source, EnvironmentVariable.value(of: "DLOCK_STORE") != nil {
             texts.append("DLOCK_STORE is empty; the locks are those of this machine, in \(folder)")
-        }
-        if store != nil, choice.store.hasWrittenPassword, let variable = choice.kind?.passwordVariable {
-            texts.append(
-                "the password in --store is visible in the process list; use \(variable) or ?password-file="
-            )
         }
         return texts
     }

@@ -21,7 +21,7 @@ struct StoresCommand: AsyncParsableCommand {
               kubernetes://shop
               /var/lib/dlock
 
-            Do not write a password into the URL: other users can see it in the process list. Set \
+            A password in --store is in the process list for a moment, until dlock has overwritten it. Rather set \
             \(passwordVariables.joined(separator: " or ")), or name a file with password-file.
             """
     )

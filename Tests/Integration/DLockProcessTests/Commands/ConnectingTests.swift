@@ -74,7 +74,7 @@ import Testing
     }
 
     @Test(arguments: [(TestedStore.redis, "", "connect-timeout=200ms"), (.zookeeper, "u", "session-timeout=1s")])
-    func `A password in --store brings a warning, except with --quiet, and one in a variable does not`(
+    func `No message has the password, whatever its source`(
         _ store: TestedStore,
         _ user: String,
         _ option: String
@@ -82,16 +82,14 @@ import Testing
         let server = "\(address)?timeout=200ms&\(option)"
         let (url, variable) = ("\(store)://\(user):sesame@\(server)", "DLOCK_\(store.rawValue.uppercased())_PASSWORD")
         let bare = "\(store)://\(user.isEmpty ? "" : "\(user)@")\(server)"
-        for (line, environment, isWarned) in [
-            (["run", "--no-wait", "--store", url, "x", "--", "true"], [:], true),
-            (["list", "--store", url], [:], true),
-            (["run", "--quiet", "--no-wait", "--store", url, "x", "--", "true"], [:], false),
-            (["run", "--no-wait", "x", "--", "true"], ["DLOCK_STORE": url], false),
-            (["list", "--store", bare], [variable: "sesame"], false),
-        ] as [([String], [String: String], Bool)] {
+        for (line, environment) in [
+            (["run", "--no-wait", "--store", url, "x", "--", "true"], [:]),
+            (["list", "--store", url], [:]),
+            (["run", "--no-wait", "x", "--", "true"], ["DLOCK_STORE": url]),
+            (["list", "--store", bare], [variable: "sesame"]),
+        ] as [([String], [String: String])] {
             let finished = try await tool.run(line, environment: environment)
             #expect(finished.exitCode == 69 && finished.errors.contains("\(store)://\(address)"), "\(finished)")
-            #expect(finished.errors.contains("\(variable) or ?password-file=") == isWarned, "\(finished)")
             #expect(!finished.errors.contains("sesame") && !finished.output.contains("sesame"))
         }
     }

@@ -27,7 +27,7 @@ import Testing
             let warned = try await folder.run("doctor", "--store", url, "--json")
             let findings = try #require(try warned.json()["findings"] as? [[String: String]])
             let warnings = findings.filter { $0["verdict"] == "warning" && $0["remedy"] != nil && $0["why"] != nil }
-            #expect(Set(warnings.map { $0["check"] }).isSuperset(of: ["store", "persistence"]), "\(warned.output)")
+            #expect(Set(warnings.map { $0["check"] }).contains("persistence"), "\(warned.output)")
             #expect(warned.exitCode == 1 && !(warned.output + warned.errors).contains("letmein"))
             let gate = try await folder.run("doctor", "--store", url, "--fail-on", "unfit")
             #expect(gate.exitCode == 0 && gate.output.contains("warning  persistence"))

@@ -43,6 +43,25 @@ import Testing
         }
     }
 
+    @Test func `Passwords leave the command line of dlock, and still reach the store and the command`() async throws {
+        try await TestRedisServer.with(.system, .init(password: "sesame")) { server in
+            let url = "redis://:sesame@127.0.0.1:\(server.port)"
+            let others = ["postgres://db?password=letmein", "host=db password = letmein", "redis://db?password-file=f"]
+            let script = #"printf '%s\n' "$@"; echo ready; read line"#
+            let holder = try tool.start(
+                ["run", "--store=\(url)", "x", "--", "sh", "-c", script, "sh"] + others + [url]
+            )
+            try await holder.waitForOutput("ready")
+            let shown = try await runProgram(["ps", "-ww", "-o", "args=", "-p", "\(holder.processID)"]).output
+            #expect(!shown.contains("sesame") && !shown.contains("letmein"), "\(shown)")
+            #expect(shown.contains("run --store=redis://:xxx") && shown.contains("password-file=f"), "\(shown)")
+            holder.send()
+            let finished = try await holder.finished()
+            #expect(finished.output == (others + [url, "ready\n"]).joined(separator: "\n"))
+            #expect(finished.exitCode == 0 && finished.errors == "")
+        }
+    }
+
     @Test func `Without a terminal a waiter names the holder once`() async throws {
         let holder = try await tool.hold("x", "--label", "me")
         let waiter = try tool.start("run", "x", "--", "true")
