@@ -9,11 +9,17 @@ import Testing
     .enabled(if: EarlierVersion.program != nil, "scripts/versions names an earlier program")
 )
 struct CommandVersionTests {
+    /// Redis gets its plain URL, since 0.7.0 would wait out the long restart grace of the tests on any new server.
+    private func withTool(on store: TestedStore, _ body: (CommandLineTool) async throws -> Void) async throws {
+        guard store == .redis else { return try await store.with(ClientOptions(), body) }
+        try await TestRedisServer.with { try await body($0.tool) }
+    }
+
     @Test(arguments: TestedStore.allCases)
     func `Pool clients of both versions exclude each other, and are served in order`(_ store: TestedStore) async throws
     {
         let programs = ["'\(try #require(EarlierVersion.program))' run", "dlock run", "dlock run --count 2"]
-        try await store.with { tool in
+        try await withTool(on: store) { tool in
             let work =
                 "for r in $(echo $DLOCK_RESOURCE | tr , \" \"); do mkdir $r && sleep .05 && rmdir $r || exit; done"
             let start = "cd \(tool.scratch.path);"
@@ -42,7 +48,7 @@ struct CommandVersionTests {
     @Test(arguments: TestedStore.allCases)
     func `Both versions keep one sequence and one history`(_ store: TestedStore) async throws {
         let programs = [try #require(EarlierVersion.program), CommandLineTool.path]
-        try await store.with { tool in
+        try await withTool(on: store) { tool in
             for number in 1...4 {
                 let newer = "'\(programs[number % 2])' run --record --sequence \(number) deploy echo newer"
                 let older = "'\(programs[1 - number % 2])' run --record --sequence \(number - 1) deploy echo older"
