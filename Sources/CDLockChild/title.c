@@ -39,9 +39,14 @@ void dlock_title_set(const char *title) {
 
 /// Where the password of `scheme://user:password@host` begins; NULL if there is none.
 static char *password_before_host(char *text) {
-    char *authority = strstr(text, "://");
-    char *colon = authority == NULL ? NULL : strchr(authority + strlen("://"), ':');
-    return colon != NULL && strchr(colon, '@') != NULL ? colon + 1 : NULL;
+    for (char *mark = strstr(text, "://"); mark != NULL; mark = strstr(mark + 1, "://")) {
+        char *user = mark + strlen("://");
+        char *colon = user + strcspn(user, ":/");
+        if (*colon == ':' && colon[strcspn(colon, "@/")] == '@') {
+            return colon + 1;
+        }
+    }
+    return NULL;
 }
 
 /// Where the value of `password=` begins, in a query or among libpq's keywords; NULL if there is none.

@@ -21,7 +21,8 @@ struct StoresCommand: AsyncParsableCommand {
               kubernetes://shop
               /var/lib/dlock
 
-            A password in --store is in the process list for a moment, until dlock has overwritten it. Rather set \
+            dlock overwrites a password in --store, but the process list shows it for a moment, and in a wrapper \
+            such as sudo. Rather set \
             \(passwordVariables.joined(separator: " or ")), or name a file with password-file.
             """
     )

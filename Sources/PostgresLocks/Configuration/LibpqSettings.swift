@@ -17,12 +17,12 @@ struct LibpqSettings {
         "sslcert": "PGSSLCERT", "sslkey": "PGSSLKEY", "require_auth": "PGREQUIREAUTH",
     ]
 
-    /// Keywords that this driver lacks, with their harmless values. Any other value is refused.
+    /// Keywords that this driver lacks, or has only in part, with the values that it accepts. Any other is refused.
     private static let unsupported: [(name: String, variable: String, allowed: [String])] = [
         ("service", "PGSERVICE", []), ("hostaddr", "PGHOSTADDR", []),
         ("requirepeer", "PGREQUIREPEER", []), ("sslcrl", "PGSSLCRL", []), ("sslcrldir", "PGSSLCRLDIR", []),
         ("requiressl", "PGREQUIRESSL", ["0"]), ("sslcertmode", "PGSSLCERTMODE", ["allow"]),
-        ("gssencmode", "PGGSSENCMODE", ["disable", "prefer"]),
+        ("gssencmode", "PGGSSENCMODE", ["disable", "prefer"]), ("require_auth", "PGREQUIREAUTH", ["password"]),
         ("ssl_min_protocol_version", "PGSSLMINPROTOCOLVERSION", ["TLSv1", "TLSv1.1", "TLSv1.2"]),
     ]
 

@@ -13,7 +13,9 @@ struct RouteRules {
 
     var tls: Finding {
         let check = Finding.Check.tls
-        let remedy = "Use sslmode=verify-full, with sslrootcert for a private CA, or channel_binding=require."
+        // Only SCRAM can be bound to the connection.
+        let binding = method == .clearText ? "" : ", or channel_binding=require"
+        let remedy = "Use sslmode=verify-full, with sslrootcert for a private CA\(binding)."
         if usesTLS, configuration.sslMode == .verifyFull { return check.ok("encrypted, and the server is verified") }
         if usesTLS, configuration.channelBinding == .require { return check.ok("encrypted, and bound to the login") }
         let found = usesTLS ? "encrypted, but the server's name is not verified" : "the connection is not encrypted"

@@ -77,7 +77,7 @@ import Testing
         ("a,b,c?port=1,2", "one for each"), ("db:x", "port"), ("db/%zz", "hexadecimal"),
         ("db?connect_timeout=x", "seconds"),
         ("db?lock-schema=a%22b", "lock-schema"), ("db?ssl=maybe", "sslmode"), ("[]", "IPv6"),
-        ("db?sslfactory=any", "sslfactory"), ("db?require_auth=md5", "require_auth takes only"),
+        ("db?sslfactory=any", "sslfactory"), ("db?require_auth=md5", "require_auth can only be password"),
         ("db?oauth_scope=x", "oauth_scope is not supported"), ("db?sslpassword=x", "sslpassword is not supported"),
     ])
     func `The error for an invalid URL names the mistake, but not the password`(_ rest: String, _ words: String) async {

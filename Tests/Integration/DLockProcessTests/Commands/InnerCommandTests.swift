@@ -46,7 +46,9 @@ import Testing
     @Test func `Passwords leave the command line of dlock, and still reach the store and the command`() async throws {
         try await TestRedisServer.with(.system, .init(password: "sesame")) { server in
             let url = "redis://:sesame@127.0.0.1:\(server.port)"
-            let others = ["postgres://db?password=letmein", "host=db password = letmein", "redis://db?password-file=f"]
+            let harmless = ["redis://db?password-file=f", "http://host:8080/backup ops@example.org"]
+            let secret = ["postgres://db?password=letmein", "host=db password = letmein", "a://b/ c://:letmein@d"]
+            let others = harmless + secret
             let script = #"printf '%s\n' "$@"; echo ready; read line"#
             let holder = try tool.start(
                 ["run", "--store=\(url)", "x", "--", "sh", "-c", script, "sh"] + others + [url]
@@ -54,7 +56,10 @@ import Testing
             try await holder.waitForOutput("ready")
             let shown = try await runProgram(["ps", "-ww", "-o", "args=", "-p", "\(holder.processID)"]).output
             #expect(!shown.contains("sesame") && !shown.contains("letmein"), "\(shown)")
-            #expect(shown.contains("run --store=redis://:xxx") && shown.contains("password-file=f"), "\(shown)")
+            #expect(
+                shown.contains("run --store=redis://:xxx") && harmless.allSatisfy { shown.contains($0) },
+                "\(shown)"
+            )
             holder.send()
             let finished = try await holder.finished()
             #expect(finished.output == (others + [url, "ready\n"]).joined(separator: "\n"))
