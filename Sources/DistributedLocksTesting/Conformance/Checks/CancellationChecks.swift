@@ -44,10 +44,17 @@ extension StoreConformance {
         ) { scene in
             for round in 0..<scene.fixture.rounds {
                 let held = try await scene.hold(on: round)
-                let waiter = scene.begin(scene.claim(), on: round + 1)
-                let next = scene.begin(scene.claim(), on: round + 2)
+                // The cancellation might win every race, so in one round the grant comes first for certain.
+                let isGrantFirst = round == 0
+                func request(on client: Int) async throws -> PendingAcquire {
+                    guard isGrantFirst else { return scene.begin(scene.claim(), on: client) }
+                    return try await scene.queue(scene.claim(), on: client)
+                }
+                let waiter = try await request(on: round + 1)
+                let next = try await request(on: round + 2)
                 for _ in 0..<(round % 5) { await Task.yield() }
                 async let release = scene.client(round).release(held)
+                if isGrantFirst { _ = try await release }
                 for _ in 0..<(round % 3) { await Task.yield() }
                 waiter.cancel()
                 _ = try await release
