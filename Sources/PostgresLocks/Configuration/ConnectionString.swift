@@ -35,12 +35,13 @@ enum ConnectionString {
     }
 
     private static func query(_ options: [String]) -> String {
-        // As in libpq, the last value of a repeated option counts. Repeats of TLS options are not merged, since a
-        // repeat must not weaken a check.
+        // As in libpq, the last value of a repeated option counts. Repeats of security options are not merged, since
+        // a repeat must not weaken a check.
         var seen: Set<String> = []
         let lastValues = options.reversed().filter { option in
             let name = String(option.unicodeScalars.prefix { $0 != "=" })
-            let mayRepeat = LibpqSettings.names.contains(name) && !name.hasPrefix("ssl") && name != "channel_binding"
+            let isCheck = name.hasPrefix("ssl") || ["channel_binding", "require_auth"].contains(name)
+            let mayRepeat = LibpqSettings.names.contains(name) && !isCheck
             return !mayRepeat || seen.insert(name).inserted
         }
         let options = lastValues.reversed().filter { $0 != "password=" }

@@ -14,8 +14,8 @@ extension PostgresConfiguration {
     /// As in libpq, the `PG*` variables, `~/.pgpass` and `~/.postgresql` fill in what the URL leaves out.
     /// Without `HOME`, `~` is the home folder in the user database. Some details differ from libpq:
     ///
-    /// - A URL that repeats an `ssl…` option or `channel_binding` is refused. Of libpq's other options the last value
-    ///   counts.
+    /// - A URL that repeats an `ssl…` option, `channel_binding` or `require_auth` is refused. Of libpq's other options
+    ///   the last value counts.
     /// - A `.pgpass` that others can read is an error, not a warning. So is a missing `sslrootcert`.
     /// - Passwords are not normalized (SASLprep). That matters only for those that are not in Unicode form NFKC, or
     ///   have invisible characters. Give such a password in its normalized form: `m2` for `m²`.

@@ -86,7 +86,7 @@ private struct OptionCase: Sendable, CustomTestStringConvertible {
         let bad: [String] =
             switch test.plainName {
             case "user": ["a%20b", "%00"]
-            case "tls", "fingerprint", "address-map": Self.nonsense
+            case "tls", "fingerprint", "address-map", "require_auth": Self.nonsense
             case "prefix", "client-name", "lock-schema": [String(repeating: "a", count: 257)]
             case "password-env": ["UNSET", "%C3%BC"]
             case "server-name": ["10.0.0.1", "::1", "a%20b", "%C3%BC", String(repeating: "a", count: 300)]
