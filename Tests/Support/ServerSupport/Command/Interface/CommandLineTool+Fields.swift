@@ -80,9 +80,9 @@ extension CommandLineTool {
 
     /// Of a detached lease, a reservation and the doctor, on a store whose leases expire.
     func serverFields(in store: String) async throws -> Set<String> {
-        // Only a warning has a remedy, and this lease is too short.
-        let reports = [try await run("doctor", "--json"), try await run("doctor", "--json", "--ttl", "1s")]
-        var lines = try Self.fields("doctor", store, reports.map(\.output))
+        // Only a warning has a remedy. A stock Redis gives none, unless the lease is too short.
+        let shortLease = store == "Redis" ? ["--ttl", "1s"] : []
+        var lines = try Self.fields("doctor", store, [try await run(["doctor", "--json"] + shortLease).output])
         for words in [["step"], ["--one-of", "a", "boards"]] {
             let lease = try await run(["acquire", "--json", "--ttl", "10m"] + words)
             let text = try #require(try lease.json()["lease"] as? String)
