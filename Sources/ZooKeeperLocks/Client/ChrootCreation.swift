@@ -6,12 +6,13 @@ struct ChrootCreation: Sendable {
     let operations: [Operation]
 
     /// Takes the path of the chroot, and the ACL for its node.
-    init(_ chroot: String, access: AccessRule) {
+    init(_ chroot: String, access: [AccessRule]) {
         let parts = chroot.pathParts
         let paths = parts.indices.map { "/" + parts[...$0].joined(separator: "/") }
-        // The nodes above are shared with others.
+        // The nodes above are shared with others, whom the creator's rights would lock out.
+        let parents = access == [.creator] ? [.open] : access
         operations = paths.map { path in
-            Operation.create(path: path, access: [path == paths.last ? access : .open], mode: .persistent)
+            Operation.create(path: path, access: path == paths.last ? access : parents, mode: .persistent)
         }
     }
 

@@ -33,7 +33,7 @@ extension ZooKeeperConfiguration: ServerConfiguration {
             .choice(
                 "acl",
                 \.access,
-                "the ACL of new nodes: full access for all clients (open), or only for the client that created them (creator)"
+                "the ACL of new nodes: that of the URL's path (inherit), full access for all (open), or only for their creator"
             ),
             authenticationOption,
             .number(

@@ -31,7 +31,7 @@ public struct ZooKeeperConfiguration: Hashable, Sendable {
     /// What a `/` in the name of a lock means.
     public var pathMapping = ZooKeeperPathMapping.escaped
     /// The ACL of the nodes that are created.
-    public var access = ZooKeeperAccess.open
+    public var access = ZooKeeperAccess.inherit
     /// The limits on memory, request size and session size.
     public var limits = ZooKeeperLimits()
 
@@ -66,7 +66,7 @@ public struct ZooKeeperConfiguration: Hashable, Sendable {
                 "recipe=kazoo-semaphore takes whatever is below the node of a name for a permit, so that no name can be below another: leave path-mapping=nested out, and write the path above the names into the URL (zookeeper://host/path)"
             )
         }
-        guard access == .open || credentials != nil || tls?.certificateChain != nil else {
+        guard access != .creator || credentials != nil || tls?.certificateChain != nil else {
             throw .invalid(
                 "acl=creator needs a client that authenticates: zookeeper://user@host with password-file or password-env, or a client certificate (cert, key)"
             )

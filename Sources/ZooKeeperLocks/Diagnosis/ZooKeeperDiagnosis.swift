@@ -86,7 +86,16 @@ struct ZooKeeperDiagnosis: Sendable {
     /// Whether a client without a login may change the locks. No report shows `sessionRequireClientSASLAuth`, so such a
     /// client tries one request.
     private func isOpenToAll() async -> Bool {
-        guard configuration.access == .open else { return false }
+        guard configuration.access != .creator else { return false }
+        if configuration.access == .inherit {
+            let operations = InheritedAccess(configuration.chroot).operations
+            let outcomes = try? await root.client.send(operations, until: root.requestDeadline, isAbsolute: true)
+            switch InheritedAccess.result(of: outcomes ?? []) {
+            case .rules(let rules): guard rules.contains(.open) else { return false }
+            case .masked, .failed(.noAuth): return false
+            case .failed, nil: break
+            }
+        }
         guard configuration.authentication == .sasl else { return true }
         var anonymous = root.configuration
         anonymous.credentials = nil
@@ -138,7 +147,9 @@ struct ZooKeeperDiagnosis: Sendable {
         let remedy =
             "Use another path, or get permission to read, create and delete there: \(configuration.permissionAdvice)."
         let asked = checkup.wallClock.now
-        let made = try await ask(.create(path: path, access: [root.access], mode: .ephemeral))
+        let made = try await ask(
+            .create(path: path, access: [configuration.access == .creator ? .creator : .open], mode: .ephemeral)
+        )
         guard case .success(.created(_, let stat)) = made else {
             if case .failure(let error) = made, error != .noAuth { throw error }
             return [Finding.Check.rights.unfit("this client may not create nodes below \(shown)", remedy: remedy)]

@@ -24,6 +24,17 @@ struct AccessRule: Hashable, Sendable {
     /// The identities that this session has proved have all rights.
     static let creator = AccessRule(permissions: .all, scheme: "auth", identity: "")
 
+    /// Reads an ACL.
+    static func readList(from reader: inout JuteReader) throws(JuteError) -> [AccessRule] {
+        try reader.readVector(smallest: 12) { (reader) throws(JuteError) in
+            AccessRule(
+                permissions: .init(rawValue: try reader.readInt()),
+                scheme: try reader.readText(),
+                identity: try reader.readText()
+            )
+        }
+    }
+
     /// Writes it.
     func write(into bytes: inout ByteBuffer) {
         bytes.writeJute(permissions.rawValue)

@@ -5,6 +5,7 @@ enum OpCode: Int32, Sendable {
     case exists = 3
     case getData = 4
     case setData = 5
+    case getACL = 6
     case setACL = 7
     case getChildren = 8
     case ping = 11

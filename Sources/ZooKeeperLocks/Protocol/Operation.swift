@@ -12,6 +12,8 @@ enum Operation: Hashable, Sendable {
     case getData(path: String, watch: Bool = false)
     /// Changes the data of a node.
     case setData(path: String, data: [UInt8], version: Int32 = -1)
+    /// The rights to a node. Without the permission `admin`, the hashes of passwords are masked.
+    case getAccess(path: String)
     /// Sets the rights to a node, which fires no watch.
     case setAccess(path: String, access: [AccessRule])
     /// The names of the nodes below a node. A watch fires when one comes or goes, or the node itself is deleted.
@@ -49,6 +51,7 @@ extension Operation {
         case .exists: .exists
         case .getData: .getData
         case .setData: .setData
+        case .getAccess: .getACL
         case .setAccess: .setACL
         case .getChildren: .getChildren
         case .watch: .setWatches
@@ -62,7 +65,7 @@ extension Operation {
     var isWrite: Bool {
         switch self {
         case .create, .delete, .setData, .setAccess, .multi, .closeSession: true
-        case .exists, .getData, .getChildren, .watch, .getChildrenOfAll, .getDataOfAll: false
+        case .exists, .getData, .getAccess, .getChildren, .watch, .getChildrenOfAll, .getDataOfAll: false
         }
     }
 
@@ -106,6 +109,8 @@ extension Operation {
             bytes.writeJute(chroot.full(path))
             bytes.writeJute(data)
             bytes.writeJute(version)
+        case .getAccess(let path):
+            bytes.writeJute(chroot.full(path))
         case .setAccess(let path, let access):
             bytes.writeJute(chroot.full(path))
             bytes.writeJute(access) { rule, bytes in rule.write(into: &bytes) }

@@ -10,6 +10,8 @@ enum Reply: Hashable, Sendable {
     case stat(Stat)
     /// The data of a node.
     case data([UInt8], Stat)
+    /// The rights to a node.
+    case access([AccessRule])
     /// The names of the nodes below a node, in no order.
     case children([String])
     /// The same for each of several nodes.
@@ -52,6 +54,9 @@ extension Reply {
         case .getData:
             let data = try reader.readBytes()
             self = .data(data, try Stat(from: &reader))
+        case .getAccess:
+            self = .access(try AccessRule.readList(from: &reader))
+            _ = try Stat(from: &reader)
         case .getChildren:
             self = .children(try reader.readChildren())
         case .getChildrenOfAll(let paths):

@@ -12,6 +12,7 @@ extension ZooKeeperStore: Interruptible {
         var attempt = AcquireAttempt(request, now: clock.now, configuration.requestTimeout)
         let isImpatient = request.waitLimit == .none
         if isImpatient, !client.isConnected { try await connectOutlastingSlowLookup(&attempt) }
+        if lacksAccess { try await readAccess { try await send($0, for: attempt, nil, isAbsolute: true) } }
         switch request.claim.mode {
         case .permit(let limit):
             let plan = PermitPlan(
@@ -19,7 +20,7 @@ extension ZooKeeperStore: Interruptible {
                 limit: limit,
                 owner: request.claim.owner,
                 holder: request.holder,
-                access: [access]
+                access: access
             )
             return try await runWithinBudget(attempt, PermitContender(plan, isImpatient: isImpatient))
         case .exclusive, .shared:
@@ -28,7 +29,7 @@ extension ZooKeeperStore: Interruptible {
                 semaphore: nodes,
                 names: names(for: request.claim),
                 data: NodeText.bytes(request.claim.owner, request.holder, isAsking: request.isAsking),
-                access: [access],
+                access: access,
                 directoryMode: configuration.recipe.keepsDirectories ? .persistent : .container
             )
             let contender = Contender(
@@ -64,8 +65,6 @@ extension ZooKeeperStore: Interruptible {
             }
         return NodePrefixes(claim.owner, recipe: configuration.recipe, kind: kind)
     }
-
-    var access: AccessRule { configuration.access == .open ? .open : .creator }
 }
 
 /// One acquire under way.
@@ -94,7 +93,7 @@ private struct AcquireAttempt {
 
 extension ZooKeeperStore {
     /// How long to wait before asking the same again.
-    private static let pause = Duration.milliseconds(50)
+    static let pause = Duration.milliseconds(50)
     /// After this long a waiter reads the node that it waits for. Most waits are shorter, and need no such request.
     private static let longWait = Duration.milliseconds(100)
     /// How much earlier it may read that, together with other claims.

@@ -54,7 +54,7 @@ extension ZooKeeperStore {
         guard let paths = claims.holding(of: owner)?.nodes.paths else { return }
         tasks.start { [weak self] in
             guard let self else { return }
-            let requests = paths.map { Operation.setAccess(path: $0, access: [access]) }
+            let requests = paths.map { Operation.setAccess(path: $0, access: access) }
             _ = try? await client.send(requests, until: requestDeadline)
         }
     }

@@ -72,7 +72,7 @@ extension ZooKeeperStore {
         let reader = Change.held(ClaimNodes(sessionID: session, czxid: token, paths: modes.reader))
         let answers = try await ask(
             [
-                modes.downgrade(data, access: [access], version: claim.nodes.version),
+                modes.downgrade(data, access: access, version: claim.nodes.version),
                 .exists(path: modes.reader[0]),
             ],
             deadline
@@ -99,7 +99,7 @@ extension ZooKeeperStore {
         let data = NodeText.bytes(claim.owner, claim.holder)
         let answers = try await ask(
             [
-                modes.announceWriter(data, access: [access]), .exists(path: modes.writer[0]),
+                modes.announceWriter(data, access: access), .exists(path: modes.writer[0]),
                 .getChildren(path: directory),
             ],
             deadline

@@ -42,7 +42,7 @@ extension ZooKeeperStore {
             let step: MultiOperation =
                 exists
                 ? .setData(path: path, data: bytes)
-                : .create(path: path, data: bytes, access: [access], mode: .persistent)
+                : .create(path: path, data: bytes, access: access, mode: .persistent)
             let reply = try await client.send(.multi([.check(path: node), step]), until: deadline)
             guard case .results(let results) = reply, results.count == 2 else {
                 throw LockError.storeFailed(store: label, reason: "it has not answered every step of a transaction")
@@ -68,7 +68,13 @@ extension ZooKeeperStore {
 
     /// Makes the node that all notes are below.
     private func makeNotes(until deadline: LeaseClock.Instant) async throws {
-        let creation = Operation.create(path: LockPaths.notes, access: [access], mode: .persistent)
+        if lacksAccess {
+            try await readAccess { operations in
+                guard clock.now < deadline else { throw RequestFailure.overdue }
+                return try await client.send(operations, until: deadline, isAbsolute: true)
+            }
+        }
+        let creation = Operation.create(path: LockPaths.notes, access: access, mode: .persistent)
         do {
             _ = try await client.send(creation, until: deadline)
         } catch let error as ServerError where error == .noNode {

@@ -36,6 +36,7 @@ public final class ZooKeeperStore: LockStore {
     let logger: Logger
     /// Whether the servers can only be asked about one node at a time, as those before 3.6.
     let asksSingly = Atomic<Bool>(false)
+    let inheritedAccess = Mutex<SessionAccess?>(nil)
 
     /// Makes a store; connects when it is first used.
     ///

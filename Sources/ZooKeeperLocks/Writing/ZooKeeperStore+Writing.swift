@@ -26,7 +26,7 @@ extension ZooKeeperStore {
         try Self.validate(changes)
         let node = try holderNode(of: lease)
         let guarding = MultiOperation.check(path: node)
-        let steps = changes.map { $0.operation(access: [access]) }
+        let steps = changes.map { $0.operation(access: access) }
         let deadline = requestDeadline
         let results: [MultiResult]
         do {

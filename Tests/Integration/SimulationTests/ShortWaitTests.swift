@@ -70,8 +70,9 @@ import ZooKeeperLocks
 
     @Test(arguments: Store.allCases)
     func `A wait that has seen the holder times out`(_ store: Store) {
-        // The first reply comes in time, and the second one does not.
-        let timeout = Duration.milliseconds(store == .kubernetes ? 350 : 650)
+        // The first reply about the lock comes in time, and the second one does not. ZooKeeper first needs a session,
+        // and the ACL to inherit.
+        let timeout = Duration.milliseconds(store == .kubernetes ? 350 : 950)
         #expect(outcome(on: store, timeout: timeout, isHeld: true) == "timedOut")
     }
 }

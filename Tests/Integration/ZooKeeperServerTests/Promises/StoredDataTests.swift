@@ -59,7 +59,7 @@ import Testing
     /// Makes the nodes again that were below a root.
     private static func load(_ commit: String, below root: String, _ store: ZooKeeperStore) async throws {
         let end = store.clock.now.advanced(by: waitTimeout)
-        try await store.client.makeChroot(access: .open, until: end)
+        try await store.client.makeChroot(access: [.open], until: end)
         let nodes = try StoredData("\(commit)/zookeeper/nodes").lines.map(StoredNode.init)
         let own = nodes.compactMap { $0.below("/\(root)") }
         try await store.catchUp(with: own.map(\.transaction).max() ?? 0, until: end)

@@ -70,6 +70,7 @@ extension FuzzTarget {
         case .results(let results):
             results.reduce(0) { if case .created(let path) = $1 { $0 + path.utf8.count } else { $0 } }
         case .dataOfAll(let nodes): nodes.reduce(0) { $0 + size((try? $1.get()) ?? .done) }
+        case .access(let rules): rules.reduce(0) { $0 + 12 + $1.scheme.utf8.count + $1.identity.utf8.count }
         case .done, .stat: 0
         }
     }

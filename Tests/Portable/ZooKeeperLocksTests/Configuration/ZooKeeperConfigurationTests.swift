@@ -16,7 +16,7 @@ import Testing
         try usual.validate()
         #expect(usual.publicURL == "zookeeper://localhost:2181")
         #expect(usual.sessionTimeout == .seconds(30))
-        #expect(usual.recipe == .curator && usual.pathMapping == .escaped && usual.access == .open)
+        #expect(usual.recipe == .curator && usual.pathMapping == .escaped && usual.access == .inherit)
         #expect(usual.limits.requestLength == 1_048_575)
     }
 

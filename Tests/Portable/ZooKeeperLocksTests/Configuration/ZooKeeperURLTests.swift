@@ -69,7 +69,7 @@ extension ZooKeeperConfiguration: AddressedConfiguration {}
         ),
         ("zookeeper://localhost:2181?recipe=both", ZooKeeperConfiguration([local]) { $0.recipe = .both }, nil),
         (
-            "zookeeper://localhost:2181?recipe=curator&path-mapping=escaped&acl=open&timeout=5&session-timeout=30000ms",
+            "zookeeper://localhost:2181?recipe=curator&path-mapping=escaped&acl=inherit&timeout=5&session-timeout=30000ms",
             ZooKeeperConfiguration([local]) { $0.requestTimeout = .seconds(5) }, "zookeeper://localhost:2181?timeout=5s"
         ),
         (

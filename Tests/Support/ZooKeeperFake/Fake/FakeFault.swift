@@ -50,7 +50,7 @@ extension FakeRequest {
         case .change(let step, _): [step.path]
         case .multi(let steps): steps.map(\.path)
         case .getChildrenOfAll(let paths), .getDataOfAll(let paths): paths
-        case .exists(let path, _), .getData(let path, _), .getChildren(let path, _): [path]
+        case .exists(let path, _), .getData(let path, _), .getChildren(let path, _), .getAccess(let path): [path]
         case .setWatches(_, let paths): paths.data + paths.exists + paths.children
         case .ping, .auth, .sasl, .closeSession, .unknown, .refused: []
         }

@@ -8,6 +8,7 @@ enum FakeRequest {
     case multi([FakeStep])
     case exists(path: String, watch: Bool)
     case getData(path: String, watch: Bool)
+    case getAccess(path: String)
     case getChildren(path: String, watch: Bool)
     case getChildrenOfAll(paths: [String])
     case getDataOfAll(paths: [String])
@@ -52,6 +53,7 @@ extension FakeRequest {
         case .multi: self = .multi(try FakeStep.readAll(&reader))
         case .exists: self = .exists(path: try reader.readText(), watch: try reader.readBool())
         case .getData: self = .getData(path: try reader.readText(), watch: try reader.readBool())
+        case .getACL: self = .getAccess(path: try reader.readText())
         case .getChildren: self = .getChildren(path: try reader.readText(), watch: try reader.readBool())
         case .multiRead: self = try Self.multiRead(&reader)
         case .ping: self = .ping
@@ -90,23 +92,13 @@ extension FakeStep {
         case .setData: self = .setData(path: path, data: try reader.readBytes(), version: try reader.readInt())
         case .create, .create2, .createContainer:
             let data = try reader.readBytes()
-            let access = try Self.readAccess(&reader)
+            let access = try AccessRule.readList(from: &reader)
             let flags = try reader.readInt()
             self = .create(path: path, data: data, access: access, flags: flags, isContainer: code == .createContainer)
         case .setACL:
-            self = .setAccess(path: path, access: try Self.readAccess(&reader))
+            self = .setAccess(path: path, access: try AccessRule.readList(from: &reader))
             _ = try reader.readInt()
         default: throw .truncated
-        }
-    }
-
-    private static func readAccess(_ reader: inout JuteReader) throws(JuteError) -> [AccessRule] {
-        try reader.readVector(smallest: 12) { (reader) throws(JuteError) in
-            AccessRule(
-                permissions: .init(rawValue: try reader.readInt()),
-                scheme: try reader.readText(),
-                identity: try reader.readText()
-            )
         }
     }
 

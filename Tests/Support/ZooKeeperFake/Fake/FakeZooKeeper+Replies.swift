@@ -66,6 +66,11 @@ extension FakeZooKeeper {
                 node.clientStat.write(into: &bytes)
             }
             if found && watch { servers[server].dataWatches.add(path, connection) }
+        case .getAccess(let path):
+            answer(path, .read, xid, connection, server) { node, bytes in
+                bytes.writeJute(node.access) { rule, bytes in rule.write(into: &bytes) }
+                node.clientStat.write(into: &bytes)
+            }
         case .getChildren(let path, let watch):
             let found = answer(path, .read, xid, connection, server) { node, bytes in
                 bytes.writeJute(listed(node.scrambledChildren, of: path, server)) { $1.writeJute($0) }

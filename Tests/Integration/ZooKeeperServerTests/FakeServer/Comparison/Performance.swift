@@ -164,6 +164,7 @@ struct Performance {
         case .stat(let stat): text(stat)
         case .data(let data, let stat): "\(data) \(text(stat))"
         case .children(let names): "\(names.sorted())"
+        case .access(let rules): "\(rules)"
         case .dataOfAll(let nodes): nodes.map { "\($0.map { text($0) })" }.joined(separator: ", ")
         case .childrenOfAll(let listings):
             listings.map { listing in
