@@ -24,18 +24,21 @@ extension SignalSource {
     ///
     /// - Parameters:
     ///   - beforeStop: Called before this process stops (Ctrl-Z).
+    ///   - afterStop: Called when it continues.
     ///   - work: What to do.
     /// - Returns: How the work ended, and that signal.
     func interrupting<Value: Sendable>(
-        beforeStop: @escaping @Sendable () -> Void = {},
+        beforeStop: @escaping @Sendable () async -> Void = {},
+        afterStop: @escaping @Sendable () -> Void = {},
         _ work: sending @escaping () async throws -> Value
     ) async -> (result: Result<Value, any Error>, signal: Int32?) {
         let task = Task { try await work() }
         let interruption = Task { () -> Int32? in
             while let signal = await next() {
                 if signal == SIGTSTP {
-                    beforeStop()
+                    await beforeStop()
                     _ = await stopSelf()
+                    afterStop()
                 } else if Self.isEnding(signal), !(signal == SIGHUP && outlivesHangUp) {
                     task.cancel()
                     return signal

@@ -63,7 +63,7 @@ struct Keeper {
         // Phase 1: wait for the locks.
         prepared.hideArguments()
         try front.watch(includingOutput: arguments.printsEnvironment, interrupting: signals)
-        let (leases, signal) = await signals.interrupting { try await acquire() }
+        let (leases, signal) = await signals.interrupting { try await acquireUnlessPaused() }
         if let signal { return .signalled(signal) }
         // `signals: nil`: from here on a signal is meant for the script, so none may interrupt the release.
         let held = HeldLocks(leases: try leases.get(), requester: requester, limits: arguments.limits, signals: nil)
@@ -100,16 +100,32 @@ struct Keeper {
         return .exited(isLost ? DLockExit.lost : 0)
     }
 
+    /// In a folder, a script that is paused with Ctrl-Z would block all others until it resumes. The keeper gets no such
+    /// signal. So it passes the locks on if it finds the front stopped, and asks again once that continues.
+    private func acquireUnlessPaused() async throws -> LeaseGroup {
+        var frontProcess = Holder.currentProcess
+        frontProcess.processID = getppid()
+        let start = requester.clock.now
+        var waited = Duration.zero
+        while true {
+            let leases = try await acquire(after: waited)
+            guard requester.service.capabilities.lifetime == .process, frontProcess.isPaused else { return leases }
+            await leases.release()
+            while frontProcess.isPaused { try await requester.clock.sleep(for: .milliseconds(200)) }
+            waited = start.duration(to: requester.clock.now)
+        }
+    }
+
     /// Acquires the locks. With `--no-wait` it tries again if an earlier hold on the same file was being released.
     ///
     /// A shell block ends before its keeper has released the lock, and the script's next hold must not fail for that.
-    private func acquire() async throws -> LeaseGroup {
+    private func acquire(after waited: Duration) async throws -> LeaseGroup {
         let followsRelease = arguments.request.timeout == .zero && prepared.seesRelease
         do {
-            return try await requester.acquire()
+            return try await requester.acquire(after: waited)
         } catch let error as LockError where error.isConflict && followsRelease {
             try await prepared.awaitRelease(clock: requester.clock)
-            return try await requester.acquire()
+            return try await requester.acquire(after: waited)
         }
     }
 

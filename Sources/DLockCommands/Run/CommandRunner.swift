@@ -32,6 +32,7 @@ struct CommandRunner {
     /// Only of `dlock lead`.
     let candidacy: Candidacy?
     let passwordVariables: Set<String>
+    private let wait = PausableWait()
 
     var request: Request { invocation.request }
     /// The name that the command line has first.
@@ -63,7 +64,9 @@ struct CommandRunner {
     /// Waits for the lock, runs the command under it, and releases the lock.
     func holdAndRun() async throws -> (end: ChildExit, cause: Cause) {
         defer { requester.heir.dismiss() }
-        let (prepared, signal) = await signals.interrupting { try await prepare() }
+        let (prepared, signal) = await signals.interrupting(beforeStop: wait.pause, afterStop: wait.resume) {
+            try await prepare()
+        }
         if let signal {
             // No command has been started; the locks are given back when the service closes.
             if case .ready(let held, let due, let recorder)? = try? prepared.get() {
@@ -110,7 +113,12 @@ struct CommandRunner {
     /// `waited` is the part of `--wait` that earlier attempts have used.
     private func acquire(after waited: Duration = .zero) async throws -> LeaseGroup {
         guard borrowed.isEmpty else { return try await request.asking { try await service.borrow(borrowed) } }
-        return try await requester.acquire(after: waited) { candidacy?.queued(behind: $0.holders.first) }
+        let ask = { @Sendable [requester, candidacy] (waited: Duration) in
+            try await requester.acquire(after: waited) { candidacy?.queued(behind: $0.holders.first) }
+        }
+        // A server skips a paused waiter by itself.
+        guard service.capabilities.lifetime == .process else { return try await ask(waited) }
+        return try await wait.run(on: clock) { try await ask(waited + $0) }
     }
 
     private func hold(_ leases: LeaseGroup) -> HeldLocks {

@@ -51,4 +51,37 @@ import Testing
         #expect(result.output == "0\n")
         _ = try await holder.finished()
     }
+
+    @Test(arguments: ["", "--one-of 0"])
+    func `A paused waiter in a folder lets others pass, and runs when it resumes`(_ options: String) async throws {
+        let holder = try await tool.hold("name")
+        let run = "\(CommandLineTool.path) run --store \(tool.store) \(options) name -- echo"
+        let result = try await runProgram(["sh", "-c", "\(run) resumed & echo $! > \(scratch.file("waiter")); wait"]) {
+            _ in
+            guard (try? await tool.waitUntil("name", waiters: 1)) != nil,
+                let pid = try? await scratch.awaitNumber("waiter")
+            else { return }
+            sendSignal(SIGTSTP, to: pid)
+            #expect(await eventually { processState(pid) == "T" })
+            holder.send()
+            #expect(await (try? tool.shell("\(run) passed"))?.output == "passed\n")
+            sendSignal(SIGCONT, to: pid)
+        }
+        #expect(result.output == "resumed\n")
+    }
+
+    @Test func `A paused script that waits in dlock hold lets others pass`() async throws {
+        let holder = try await tool.hold("name")
+        let script = try tool.startShell(
+            "exec 9>>\(scratch.file("handle")); dlock hold --quiet --fd 9 name; echo resumed"
+        )
+        try await tool.waitUntil("name", waiters: 1)
+        let front = try #require(children(of: script.processID).first)
+        sendSignal(SIGSTOP, to: front)
+        #expect(await eventually { processState(front) == "T" })
+        try await holder.release()
+        #expect(try await tool.run("run", "--quiet", "name", "--", "echo", "passed").output == "passed\n")
+        sendSignal(SIGCONT, to: front)
+        #expect(try await script.finished().output == "resumed\n")
+    }
 }
