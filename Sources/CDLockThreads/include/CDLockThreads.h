@@ -20,6 +20,9 @@ void dlock_thread_set_name(const char *name);
 /// Nanoseconds on the clock behind Swift's `ContinuousClock`, which keeps counting while the machine is suspended.
 int64_t dlock_continuous_time(void);
 
+/// Whether a file has a POSIX ACL, or that is not known. Its mode then shows the ACL's mask in place of the group's rights.
+bool dlock_has_acl(const char *path);
+
 /// A one-shot alarm. One thread waits for it, and any thread may set it.
 typedef uintptr_t dlock_alarm;
 

@@ -9,7 +9,6 @@ extension StoreNaming {
         let check = Finding.Check("store", why: "Only processes that use the same store exclude each other.")
         let remedy = "Name one store for all processes, in \(file.path) or in DLOCK_STORE."
         var problems = warnings(about: choice).map { check.warning($0, remedy: remedy) }
-        if let text = choice.serviceWarning(environment) { problems.append(check.warning(text, remedy: remedy)) }
         if choice.kind?.isWithinProcess == true {
             problems.append(check.warning("the locks are visible only to this process", remedy: remedy))
         }

@@ -95,10 +95,8 @@ extension StoreNaming {
         throw LockError.invalid("no store is named; name the store of the lease with --store or DLOCK_STORE")
     }
 
-    /// Prints the ``warnings(about:)``, and the ``StoreChoice/serviceWarning(_:)`` even if `quiet`: units often are,
-    /// and nothing else would show that they exclude nobody.
+    /// Prints the ``warnings(about:)``.
     func warn(about choice: StoreChoice, quiet: Bool = false, write: (String) -> Void = Console.error) {
-        if let text = choice.serviceWarning(EnvironmentVariable.value) { write("warning: \(text)") }
         if quiet { return }
         for text in warnings(about: choice) { write("warning: \(text)") }
     }

@@ -41,18 +41,6 @@ struct StoreChoice {
         guard kind?.isWithinProcess == true else { return }
         throw .invalid("locks in memory: end with this process; name a folder or a server as the store")
     }
-
-    /// The warning for a service of systemd whose default folder is in `/tmp`. The service cannot tell whether its
-    /// user's other processes see the same `/tmp`, or a home.
-    func serviceWarning(_ environment: (String) -> String?) -> String? {
-        guard case .none(let folder) = source, environment("INVOCATION_ID") != nil,
-            folder == FileStore.fallbackDirectory
-        else { return nil }
-        return """
-            this service has no usable home, so its locks are in \(folder); with PrivateTmp= or ProtectHome= they do not \
-            exclude its user's other processes. Name one store for all of them, in DLOCK_STORE or \(StoreFile.system.path)
-            """
-    }
 }
 
 extension StoreNaming {

@@ -69,17 +69,9 @@ struct Invocation: Sendable {
         }
         if runsOnce || request.sequence.number != nil {
             try request.warnOfDefaultStore()
-            try warnOfVolatileFolder()
         }
         ShownLease.warnOfHalves(in: leases)
         if leases.isEmpty { try request.warn() }
-    }
-
-    private func warnOfVolatileFolder() throws {
-        guard try request.choice.isDefault else { return }
-        let folder = FileStore.defaultDirectory()
-        guard folder.hasPrefix("/run/") || folder.hasPrefix("/tmp/") else { return }
-        Console.error("a reboot can empty \(folder), and dlock then forgets what has run; name a permanent store")
     }
 
     /// Warns of the traces of an empty variable without quotes. The clear ones also count with `--quiet`: the command

@@ -14,7 +14,7 @@ extension SmallFile {
         let isReadOnly = fstatvfs(descriptor, &mount) == 0 && mount.isReadOnly
         let trust = FileTrust(
             owner: geteuid() == 0 && owner == .user ? .root : owner,
-            mode: status.st_mode,
+            mode: OwnGroup.mode(of: status, at: path),
             isMountedSecret: isReadOnly && Self.isInMemory(descriptor),
             isReadOnly: isReadOnly
         )

@@ -42,7 +42,10 @@ extension NamedStore {
         var configuration = FileStoreConfiguration(directory: path)
         configuration.group = group
         let url = FileURL.text(of: path) + (group.map { "?group=" + PercentCoding.encode($0) } ?? "")
-        var store = NamedStore(url: url, isMissing: { group == nil && FileURL.isMissing(path) }) {
+        var store = NamedStore(
+            url: url,
+            isMissing: { group == nil && FileURL.isMissing(path) && FileStore.isEmpty(without: path) }
+        ) {
             [configuration] (logger) throws(LockError) in
             if let sign = path.unseenSign {
                 logger.escaping.warning(

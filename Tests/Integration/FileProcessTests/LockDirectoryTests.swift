@@ -1,8 +1,8 @@
-import DistributedLocks
 import ServerSupport
 import SystemCLibrary
 import Testing
 
+@testable import DistributedLocks
 @testable import TestSupport
 
 @Suite struct LockDirectoryTests {
@@ -75,7 +75,7 @@ import Testing
         #expect(try await denial("file").contains("not a directory"))
     }
 
-    @Test(arguments: [mode_t(0o720), 0o702, 0o777, 0o1777])
+    @Test(arguments: [mode_t(0o702), 0o777, 0o1777] + (OwnGroup.id == nil ? [0o720] : []))
     func `The directory must not be writable for others`(_ mode: mode_t) async throws {
         mkdir(temporary.path + "/open", 0o700)
         chmod(temporary.path + "/open", mode)
@@ -110,7 +110,7 @@ import Testing
         )
     }
 
-    @Test(arguments: [mode_t(0o777), 0o775])
+    @Test(arguments: [mode_t(0o777)] + (OwnGroup.id == nil ? [0o775] : []))
     func `The directory must not lie where other users could move it away`(_ mode: mode_t) async throws {
         mkdir(temporary.path + "/open", 0o700)
         mkdir(temporary.path + "/open/inner", 0o700)

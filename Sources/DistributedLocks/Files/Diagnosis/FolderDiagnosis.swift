@@ -15,6 +15,7 @@ package struct FolderDiagnosis {
         "file-system",
         why: "Kernel locks and named pipes reach only the processes of one machine."
     )
+    private static let persistence = Finding.Check("persistence", why: "A store that forgets a job runs it again.")
     private static let leftovers = Finding.Check(
         "leftovers",
         why: "The locks of a killed process are free at once, but its work may be half done."
@@ -56,6 +57,10 @@ package struct FolderDiagnosis {
         let local = Self.fileSystem.ok("it is local")
         let sessions = try? Descriptor.open(LockDirectory.sessionsName, in: directory, O_RDONLY | O_DIRECTORY)
         var findings = [found, local, await trial(in: place)]
+        if let obstacle = NoteHome(of: path).obstacle {
+            let remedy = "For jobs and sequences, name a store that lasts."
+            findings.append(Self.persistence.warning("\(obstacle), so it refuses jobs and sequences", remedy: remedy))
+        }
         if exists { findings.append(leftovers(in: sessions, Peers.isAlive(_:in:))) }
         // Opening a folder that has not been used would change it.
         if exists, sessions != nil, let used = try? openStoreDirectory() { findings += damage(in: used) }

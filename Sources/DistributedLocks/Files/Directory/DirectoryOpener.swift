@@ -54,7 +54,7 @@ struct DirectoryOpener {
                 """
             )
         }
-        guard info.st_mode & 0o022 == 0 else {
+        guard info.st_mode & 0o022 == 0 || OwnGroup.mode(of: info, at: shown) & 0o022 == 0 else {
             throw denied(
                 "\(excerpt(shown)) is writable by other users; chmod go-w it, or choose another directory"
             )

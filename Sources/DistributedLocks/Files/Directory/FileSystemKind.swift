@@ -74,8 +74,8 @@ package enum FileSystemKind: Hashable, Sendable {
             }
         #else
             // Not `fstatfs`, which the C library's module does not export to Swift.
-            let description = file.withNumber { contents(of: "/proc/self/fdinfo/\($0)") }
-            return MountTable.type(fileInfo: description, mounts: contents(of: "/proc/self/mountinfo")).map(Self.init)
+            let description = file.withNumber { Descriptor.text(of: "/proc/self/fdinfo/\($0)") }
+            return MountTable.type(fileInfo: description, mounts: MountTable.own).map(Self.init)
                 ?? .local
         #endif
     }
@@ -93,15 +93,5 @@ package enum FileSystemKind: Hashable, Sendable {
             parts = parts.dropLast()
         }
         return .local
-    }
-
-    private static func contents(of path: String) -> String {
-        guard let file = try? Descriptor.open(path, O_RDONLY) else { return "" }
-        var text: [UInt8] = []
-        var buffer = [UInt8](repeating: 0, count: 16_384)
-        while let count = try? file.read(into: &buffer, 0..<buffer.count, at: text.count), count > 0 {
-            text += buffer.prefix(count)
-        }
-        return String(decoding: text, as: UTF8.self)
     }
 }

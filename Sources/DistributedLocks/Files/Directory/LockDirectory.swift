@@ -60,8 +60,9 @@ package final class LockDirectory: Sendable {
         keepFromAging()
     }
 
-    /// Checks that no other user can move or replace a directory above `path`.
+    /// Checks that no other user can move or replace a directory above `path`, and that the user's processes share it.
     static func checkWay(to path: String, label: String) throws(LockError) {
+        if let reason = HardenedService.objection(to: path) { throw .denied(store: label, reason: reason) }
         do throws(PathCheck.Weakness) {
             var check = PathCheck()
             try check.check(parentsOf: path)

@@ -1,5 +1,22 @@
 /// The mounted file systems, as Linux lists them.
 package enum MountTable {
+    /// What is mounted somewhere: a file system, or one directory of it.
+    struct Source: Hashable {
+        let device: String
+        let directory: String
+    }
+
+    /// The mounts that this process sees; empty if they are not known.
+    static var own: String { Descriptor.text(of: "/proc/self/mountinfo") }
+
+    /// The uppermost mount on a path; `nil` if the path is no mount point.
+    static func source(at path: String, mounts: String) -> Source? {
+        let escaped = path.replacing(" ", with: "\\040")
+        let lines = mounts.split(separator: "\n").map { $0.split(separator: " ") }
+        guard let fields = lines.last(where: { $0.count > 4 && $0[4] == escaped }) else { return nil }
+        return Source(device: String(fields[2]), directory: String(fields[3]))
+    }
+
     /// The type of the mount that a file lies on.
     ///
     /// - Parameters:

@@ -2,7 +2,7 @@ package import SystemCLibrary
 
 /// Checks that only root and the user can move or replace a file or directory. Each directory and each symbolic link on
 /// the path has to belong to one of the two, and must not be writable by others, unless only the owners of its entries
-/// can move these (the sticky bit), or it is mounted read-only.
+/// can move these (the sticky bit), it is mounted read-only, or it is a volume of this pod.
 package struct PathCheck {
     /// A weakness of a directory or link on the path.
     package enum Weakness: Error, Hashable {
@@ -15,6 +15,7 @@ package struct PathCheck {
     }
 
     private var trusted: Set<uid_t>
+    private let trustsOwnGroup: Bool
     private var linksLeft = 40
 
     /// A check for the user of this process.
@@ -22,6 +23,7 @@ package struct PathCheck {
 
     init(user: uid_t) {
         trusted = [0, user]
+        trustsOwnGroup = user == geteuid()
         // In a container the machine's root user may not be visible as such; the owner of `/` can change every file
         // anyway.
         var root = stat()
@@ -94,9 +96,18 @@ package struct PathCheck {
         var info = stat()
         guard lstat(path, &info) == 0 else { return }
         guard trusted.contains(info.st_uid) else { throw .foreign(path, owner: info.st_uid) }
-        guard info.st_mode & 0o022 == 0 || info.st_mode & S_ISVTX != 0 || Self.isReadOnly(path) else {
-            throw .writable(path)
-        }
+        guard info.st_mode & 0o022 != 0, info.st_mode & S_ISVTX == 0 else { return }
+        if trustsOwnGroup, OwnGroup.mode(of: info, at: path) & 0o022 == 0 { return }
+        guard Self.isReadOnly(path) || info.st_uid == 0 && Self.isVolumeOfPod(path) else { throw .writable(path) }
+    }
+
+    /// Kubernetes opens a volume to all users of its pod, and the pod is the security boundary. Such a volume is a whole
+    /// file system, or the kubelet's directory for an `emptyDir`. Any other directory of the host has other users too.
+    private static func isVolumeOfPod(_ path: String) -> Bool {
+        guard getenv("KUBERNETES_SERVICE_HOST") != nil, path != "/",
+            let source = MountTable.source(at: path, mounts: MountTable.own)
+        else { return false }
+        return source.directory == "/" || source.directory.contains("/volumes/kubernetes.io~empty-dir/")
     }
 
     private static func isReadOnly(_ path: String) -> Bool {

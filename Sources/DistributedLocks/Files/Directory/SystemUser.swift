@@ -4,6 +4,8 @@ import SystemCLibrary
 package struct SystemUser: Sendable {
     package let name: String
     package let home: String
+    /// The primary group.
+    let group: gid_t
 
     /// The user of this process.
     package static let current = SystemUser(id: geteuid())
@@ -20,5 +22,6 @@ package struct SystemUser: Sendable {
         var (entry, found) = (passwd(), UnsafeMutablePointer<passwd>?.none)
         guard getpwuid_r(id, &entry, room, 16_384, &found) == 0, found != nil else { return nil }
         (name, home) = (String(cString: entry.pw_name), entry.pw_dir.map { String(cString: $0) } ?? "")
+        group = entry.pw_gid
     }
 }

@@ -10,6 +10,10 @@ extension FileStore {
             let session = try session()
             bytes = try NoteFile(of: name, in: session.directory, makeRoom: session.peers.makeRoom).read()
         }
+        // The directory has the newer note if it has any, since 0.7.0 writes only there.
+        if bytes.isEmpty, case .copy(let path) = noteHome, DirectoryPath.exists(path) {
+            bytes = try NoteFile(of: name, in: open(copy: path)) {}.read()
+        }
         return LockNote(bytes: bytes, storeTime: settings.wallClock.now)
     }
 
@@ -19,9 +23,42 @@ extension FileStore {
     ///
     /// - Throws: `LockError`, also if another process keeps the lock file locked for some seconds.
     public func writeNote(_ bytes: [UInt8], under claim: LockClaim, keptFor time: Duration) async throws -> Bool {
+        try await writeNote(bytes, under: claim, mustLast: false)
+    }
+
+    private var noteHome: NoteHome { NoteHome(of: settings.configuration.directory) }
+
+    private func open(copy path: String) throws(LockError) -> LockDirectory {
+        let probe = settings.configuration.fileSystemProbe
+        return try LockDirectory(path: path, group: nil, label: label, random: settings.random, probe: probe)
+    }
+
+    /// The directory for a second copy of each note; `nil` if none is needed.
+    ///
+    /// - Throws: If notes would not survive a reboot.
+    private func lastingDirectory() throws(LockError) -> LockDirectory? {
+        let home = noteHome
+        if let obstacle = home.obstacle {
+            throw .storeFailed(store: label, reason: "\(obstacle); for jobs and sequences, name a store that lasts")
+        }
+        guard case .copy(let path) = home else { return nil }
+        return try open(copy: path)
+    }
+
+    private func writeNote(_ bytes: [UInt8], under claim: LockClaim, mustLast: Bool) async throws -> Bool {
         try LockNote.check(bytes)
         guard claim.mode == .exclusive, let session = try sessionIfAny() else { return false }
-        let note = NoteFile(of: claim.name, in: session.directory, makeRoom: session.peers.makeRoom)
+        // A history, or the mark of a job that may run again, is no reason to fail.
+        if let lasting = mustLast ? try lastingDirectory() : try? lastingDirectory() {
+            guard try await write(bytes, to: lasting, under: claim, of: session) else { return false }
+        }
+        return try await write(bytes, to: session.directory, under: claim, of: session)
+    }
+
+    private func write(_ bytes: [UInt8], to directory: LockDirectory, under claim: LockClaim, of session: FileSession)
+        async throws -> Bool
+    {
+        let note = NoteFile(of: claim.name, in: directory, makeRoom: session.peers.makeRoom)
         let draft = try note.draft(bytes)
         // After the change the draft has another name.
         defer { note.discard(draft) }
@@ -32,4 +69,22 @@ extension FileStore {
         try note.sync()
         return true
     }
+}
+
+/// A reboot ends all holders, so no pause is needed. But it empties some default directories.
+extension FileStore: RestartAware {
+    package func pause(of name: LockName) -> GrantPause? { nil }
+
+    package func hasReconnected(within time: Duration) -> Bool { false }
+
+    package func checkDurability(of write: DurableWrite, beside name: LockName) throws {
+        if write == .note { _ = try lastingDirectory() }
+    }
+
+    package func writeDurableNote(_ bytes: [UInt8], under claim: LockClaim, keptFor time: Duration) async throws -> Bool
+    {
+        try await writeNote(bytes, under: claim, mustLast: true)
+    }
+
+    package func saveRemoval(of write: DurableWrite, beside name: LockName) {}
 }

@@ -41,6 +41,7 @@ extension FileStore {
         // Only root creates the directory of a group, so its absence is an error.
         return !isUnused || settings.configuration.group != nil
             || DirectoryPath.exists(settings.configuration.directory)
+            || HardenedService.objection(to: settings.configuration.directory) != nil
     }
 
     static func reached(_ due: [SessionTimer]) {

@@ -151,11 +151,17 @@ extension FileStore {
     /// - `/tmp/dlock-<uid>` if that home is missing, is not the user's own or is on a network file system, or if there
     ///   is no `/run`; if another user has made this directory, its use fails with an error that says so.
     ///
-    /// A service should name a directory. If it cannot enter the home (`ProtectHome=yes`), the use of this one fails.
-    /// With an empty `/home` (`ProtectHome=tmpfs`) or its own `/tmp` (`PrivateTmp=`), it may get another directory than
-    /// the user's other processes.
+    /// Root's notes are also kept in `/var/lib/dlock-notes`, so that they survive a reboot. The directory in `/tmp` has
+    /// no such place, and refuses at-most-once jobs, named slots and sequences.
+    ///
+    /// A service should name a directory. If it would get another one than its user's other processes, as with
+    /// `ProtectHome=` or `PrivateTmp=`, the use of this one fails.
     public static func defaultDirectory() -> String { DirectoryPath.standard() }
 
-    /// The ``defaultDirectory()`` of a user without a usable home.
-    package static var fallbackDirectory: String { DirectoryPath.fallback() }
+    /// Whether the absence of `directory` shows that there are no locks and no notes. A default one may have its notes
+    /// elsewhere, or be the wrong one for this process.
+    package static func isEmpty(without directory: String) -> Bool {
+        if case .copy(let path) = NoteHome(of: directory), DirectoryPath.exists(path) { return false }
+        return HardenedService.objection(to: directory) == nil
+    }
 }

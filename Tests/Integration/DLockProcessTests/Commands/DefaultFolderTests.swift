@@ -5,7 +5,7 @@ import Testing
 
 /// Checks which folder `dlock` uses without a named store: `~/.local/state/dlock`, or `/tmp/dlock-UID` without a usable
 /// home. A hardened systemd service may see another home or `/tmp` than the user's shell. The two would then lock in
-/// different folders without excluding each other, so `dlock` must fail or warn.
+/// different folders without excluding each other, so `dlock` must fail.
 ///
 /// Each script runs in a mount namespace of its own, and calls `dlock` as the made-up user 41001. Exit code 77 means
 /// access denied; `dlock doctor` exits with 1 for a warning, and with 2 for an unfit store.
@@ -29,7 +29,10 @@ struct DefaultFolderTests {
         install -d -o 41001 /tmp/homes/app
         echo app:x:41001:41001::/tmp/homes/app:/bin/sh >/tmp/passwd
         chmod 644 /tmp/passwd
+        echo app:x:41001: >/tmp/group
+        chmod 644 /tmp/group
         mount --bind /tmp/passwd /etc/passwd
+        mount --bind /tmp/group /etc/group
         cd /
         unset DLOCK_STORE INVOCATION_ID
         dlock() { setpriv --reuid 41001 --regid 41001 --clear-groups /tmp/dlock "$@"; }
@@ -44,7 +47,7 @@ struct DefaultFolderTests {
     private func run(_ lines: String...) async throws -> Finished {
         let script = ([Self.preparation] + lines).joined(separator: "\n")
         return try await CommandLineTool().shell(
-            "exec unshare --mount sh -c \"$SCRIPT\"",
+            "exec unshare --mount --pid --fork --mount-proc sh -c \"$SCRIPT\"",
             environment: ["SCRIPT": script]
         )
     }
@@ -78,13 +81,88 @@ struct DefaultFolderTests {
         #expect(doctor.output.contains("but not its parent"), "\(doctor)")
     }
 
-    @Test(arguments: [emptyHomes, foreignHome])
-    func `A service without a usable home is warned, also with --quiet`(_ change: String) async throws {
-        let says = "this service has no usable home, so its locks are in /tmp/dlock-41001"
-        let warned = try await run(change, Self.service, Self.job)
-        #expect(warned.output == "file:///tmp/dlock-41001\n" && warned.errors.contains(says), "\(warned)")
+    /// The script's shell has the pid 1, and so stands for the service manager.
+    private static let ownTmp = """
+        install -d -m 1777 /tmp/private; cp /tmp/dlock /tmp/private
+        dlock() {
+            unshare --mount sh -c 'mount --bind /tmp/private /tmp && exec "$@"' - \\
+                setpriv --reuid 41001 --regid 41001 --clear-groups /tmp/dlock "$@"
+        }
+        """
+
+    @Test(arguments: [(emptyHomes, "ProtectHome="), (ownTmp, "PrivateTmp=")])
+    func `A service that would get another folder is refused`(_ change: String, _ setting: String) async throws {
+        for line in [Self.job, "dlock status backup"] {
+            let refused = try await run(change, Self.service, line)
+            #expect(refused.exitCode == 77 && refused.output == "" && refused.errors.contains(setting), "\(refused)")
+        }
         let doctor = try await run(change, Self.service, "dlock doctor --json")
-        #expect(doctor.output.contains(says) && doctor.exitCode == 1, "\(doctor)")
+        #expect(doctor.exitCode == 2 && doctor.output.contains(setting), "\(doctor)")
+    }
+
+    private static let asRoot = "mount -t tmpfs -o mode=755 none /run; mount -t tmpfs -o mode=755 none /var/lib"
+    private static let jobs = """
+        jobs() {
+            /tmp/dlock run --quiet --slot june invoices -- echo invoices
+            /tmp/dlock run --quiet --sequence "$1" deploy -- echo "$1"
+        }
+        """
+
+    @Test func `Root's jobs and sequences survive a reboot`() async throws {
+        let reboot = "mount -t tmpfs -o mode=755 none /run"
+        let finished = try await run(Self.asRoot, Self.jobs, "jobs 412", reboot, "jobs 411; jobs 413")
+        #expect(finished.output == "invoices\n412\n413\n" && finished.exitCode == 0, "\(finished)")
+    }
+
+    @Test func `The status and the history show root's notes right after a reboot`() async throws {
+        let job = "/tmp/dlock run --quiet --record --slot june invoices -- true"
+        let queries = "/tmp/dlock status invoices; /tmp/dlock history --json invoices"
+        let finished = try await run(Self.asRoot, job, "rm -r /run/dlock", queries)
+        #expect(finished.output.contains("june") && finished.output.contains("\"token\""), "\(finished)")
+    }
+
+    @Test(arguments: ["--slot june", "--slot june --at-least-once", "--sequence 412"])
+    func `Where a reboot would forget a job, it is refused before it runs`(_ options: String) async throws {
+        let readOnly = "\(Self.asRoot); mount -o remount,ro /var/lib; dlock() { /tmp/dlock \"$@\"; }"
+        for change in [readOnly, Self.foreignHome] {
+            let finished = try await run(change, "dlock run x -- echo plain", "dlock run \(options) x -- echo job")
+            #expect(finished.output == "plain\n" && finished.exitCode != 0, "\(finished)")
+            #expect(finished.errors.contains("name a store that lasts"), "\(finished)")
+            let doctor = try await run(change, "dlock doctor --json")
+            #expect(doctor.exitCode == 1 && doctor.output.contains("refuses jobs"), "\(doctor)")
+        }
+    }
+
+    @Test(arguments: [
+        ("true", 0), ("echo app:x:41001:other >/tmp/group", 77), ("echo staff:x:41001: >/tmp/group", 77),
+        ("echo other:x:41002:41001::/:/bin/sh >>/tmp/passwd", 77), ("chgrp 41005 /tmp/homes/app/.local", 77),
+        ("python3 -c \"\(grantToOtherUser)\"", 77),
+    ])
+    func `A group that has only the user counts as the user`(_ change: String, _ code: Int) async throws {
+        let umask002 = "install -d -o 41001 -g 41001 -m 775 /tmp/homes/app/.local"
+        let finished = try await run(umask002, change, Self.job)
+        #expect(finished.exitCode == code, "\(finished)")
+    }
+
+    /// What `setfacl -m user:41002:rwx` does.
+    private static let grantToOtherUser = """
+        import os, struct
+        entries = [(1, 7, -1), (2, 7, 41002), (4, 5, -1), (16, 7, -1), (32, 5, -1)]
+        acl = struct.pack('<I', 2) + b''.join(struct.pack('<HHi', *entry) for entry in entries)
+        os.setxattr('/tmp/homes/app/.local', 'system.posix_acl_access', acl)
+        """
+
+    @Test(arguments: [
+        ("mount -t tmpfs -o mode=777 none /tmp/volume", true, 0),
+        ("mount --bind /tmp/node/volumes/kubernetes.io~empty-dir/locks /tmp/volume", true, 0),
+        ("mount --bind /tmp/node/hostpath /tmp/volume", true, 77),
+        ("mount -t tmpfs -o mode=777 none /tmp/volume", false, 77),
+    ])
+    func `A pod's own volume can hold a store`(_ mount: String, isInPod: Bool, _ code: Int) async throws {
+        let folders = "install -d -m 777 /tmp/volume /tmp/node/hostpath /tmp/node/volumes/kubernetes.io~empty-dir/locks"
+        let pod = isInPod ? "export KUBERNETES_SERVICE_HOST=127.0.0.1" : "unset KUBERNETES_SERVICE_HOST"
+        let finished = try await run(folders, mount, pod, "dlock run --store /tmp/volume/locks x -- true")
+        #expect(finished.exitCode == code, "\(finished)")
     }
 
     @Test(arguments: [
@@ -92,9 +170,10 @@ struct DefaultFolderTests {
         ("chmod 700 /tmp/homes", "/tmp/dlock-41001"),
         ("rmdir /tmp/homes/app; chown 41005 /tmp/homes; chmod 750 /tmp/homes", "/tmp/dlock-41001"),
         (service, "/tmp/homes/app/.local/state/dlock"),
-        ("\(emptyHomes); \(service) DLOCK_STORE=/tmp/dlock-41001", "/tmp/dlock-41001"),
+        ("\(foreignHome); \(service)", "/tmp/dlock-41001"),
+        ("\(emptyHomes); \(service) DLOCK_STORE=/tmp/named", "/tmp/named"),
     ])
-    func `A shell, a service with a home, and a service that names its folder get no warning`(
+    func `A shell, and a service that shares its folder or names one, are not refused`(
         _ change: String,
         _ folder: String
     )

@@ -60,7 +60,7 @@ import Testing
         #expect(refusal(of: try folder.file("i", "\u{FEFF}\r\n")).contains("is empty"))
         #expect(refusal(of: try folder.file("d", String(repeating: "x", count: 65_537))).contains("longer than 65536"))
         #expect(refusal(of: try folder.file("e", "secret", mode: 0o644)).contains("chmod o-r"))
-        #expect(refusal(of: try folder.file("f", "secret", mode: 0o620)).contains("chmod go-w"))
+        #expect(refusal(of: try folder.file("f", "secret", mode: 0o602)).contains("chmod go-w"))
         for name in ["a", "e"] { #expect(!refusal(of: folder.file(name)).contains("secret")) }
     }
 
