@@ -6,6 +6,10 @@ const unsigned char *const dlock_batch_sql = (const unsigned char[]){
 #embed "../PostgresLocks/Schema/SQL/batch.sql" suffix(, 0)
 };
 
+const unsigned char *const dlock_grace_sql = (const unsigned char[]){
+#embed "../PostgresLocks/Schema/SQL/grace.sql" suffix(, 0)
+};
+
 const unsigned char *const dlock_guard_sql = (const unsigned char[]){
 #embed "../PostgresLocks/Schema/SQL/guard.sql" suffix(, 0)
 };
@@ -48,4 +52,8 @@ const unsigned char *const dlock_tables_3_sql = (const unsigned char[]){
 
 const unsigned char *const dlock_tables_4_sql = (const unsigned char[]){
 #embed "../PostgresLocks/Schema/SQL/tables-4.sql" suffix(, 0)
+};
+
+const unsigned char *const dlock_tables_8_sql = (const unsigned char[]){
+#embed "../PostgresLocks/Schema/SQL/tables-8.sql" suffix(, 0)
 };

@@ -68,7 +68,9 @@ struct SchemaCommand: AsyncParsableCommand {
             )
             let schema = "the schema \(configuration.schema)"
             switch before {
-            case nil: Console.line("installed \(schema), version \(after)")
+            case nil:
+                Console.line("installed \(schema), version \(after)")
+                Console.error(try PostgresSchema(named: configuration.schema).exclusionAdvice)
             case after?: Console.line("\(schema) is up to date, version \(after)")
             case let before?: Console.line("upgraded \(schema) from version \(before) to \(after)")
             }

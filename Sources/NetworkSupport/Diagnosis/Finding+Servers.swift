@@ -85,3 +85,26 @@ extension Finding {
         ]
     }
 }
+
+extension Finding.Check {
+    package static let restartGrace = Finding.Check(
+        "restart-grace",
+        why: "A server that may have lost locks must grant none until their holders have stopped."
+    )
+}
+
+extension Finding {
+    /// The warning for a URL without a restart grace. `events` are those in which the server can lose locks.
+    package static func noRestartGrace(in events: String) -> Finding {
+        Check.restartGrace.warning(
+            "off: \(events) can give two holders",
+            remedy: "Remove restart-grace=off from the URL, unless this is a test."
+        )
+    }
+
+    /// The warning for a present pause; `nil` for one so short that no request fails in it.
+    package static func pause(_ pause: GrantPause?, requestTimeout: Duration) -> Finding? {
+        guard let pause, pause.remaining >= requestTimeout else { return nil }
+        return Check.restartGrace.warning(pause.reason, remedy: "Wait for that long.")
+    }
+}

@@ -91,9 +91,14 @@ extension ServerConfiguration {
 
     /// How long a server may be silent before another connection has to be made, so that these leases are still renewed
     /// in time, and waiters miss less than three heartbeats.
+    ///
+    /// A longer `timeout` says that replies are slow, and a new connection would be no faster. The limit then grows as
+    /// far as the lease allows: a renewal is due after a third of it, a command is stopped 5 s before its end, and 3 s
+    /// remain for a new connection.
     package func silenceLimit(for leases: [Duration]) -> Duration {
-        let shortest = min(leases.min() ?? .seconds(20), .seconds(20))
-        return min(max(shortest / 4, .milliseconds(500)), requestTimeout * 2)
+        let shortest = leases.min() ?? .seconds(20)
+        let usual = min(max(shortest / 4, .milliseconds(500)), .seconds(5), requestTimeout * 2)
+        return max(usual, min(requestTimeout, shortest * 2 / 3 - .seconds(8)))
     }
 
     /// The user as it stands before the hosts.

@@ -17,11 +17,13 @@ struct Handshake: Sendable {
     let platform: ClientPlatform
     /// The random ID to which the server addresses messages. All connections of a store use the same.
     let client: Int64
+    let restarts: RestartWatch
     private let upgrade: SchemaUpgrade
 
     init(_ configuration: PostgresConfiguration, on platform: ClientPlatform) throws(LockError) {
         (self.configuration, self.platform) = (configuration, platform)
         (schema, client) = (try PostgresSchema(named: configuration.schema), Int64(platform.random.next() >> 1))
+        restarts = RestartWatch(configuration, on: platform)
         upgrade = SchemaUpgrade(configuration, on: platform)
     }
 
@@ -38,7 +40,7 @@ struct Handshake: Sendable {
             if server.isSchemaTooOld { try await upgrade.run(on: server) }
             let presence = server.polls(configuration.pooler) ? nil : Int64(platform.random.next() >> 1)
             let caller = Caller(schema, client: client, epoch: epoch, presence: presence)
-            let procedure = Procedure(caller, on: server, configuration, platform)
+            let procedure = Procedure(caller, on: server, configuration, platform, restarts)
             let tables = try await listen(on: server, presence: presence) {
                 server.isInstalled ? try await server.checkSchema(sendingAlso: caller.preparation) : nil
             }

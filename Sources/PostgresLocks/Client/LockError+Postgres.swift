@@ -40,6 +40,7 @@ extension LockError {
     init(_ error: any Error, store: String) {
         switch error {
         case let error as LockError: self = error
+        case let refusal as PauseRefusal: self = refusal.pause.error(store: store)
         case let failure as RequestFailure: self = failure.lockError(store: store)
         case let failure as ConnectionFailure: self = failure.lockError(store: store)
         case let error as PostgresError where error.isTransient || error.needsNewConnection:

@@ -32,6 +32,7 @@ final class PostgresClient: Sendable {
     let positions = Mutex<[OwnerID: QueuePosition]>([:])
     let watched = Mutex(WatchedHolders())
     let recentUse = Mutex(RecentUse())
+    let restarts: RestartWatch
     private let connecting = Connecting()
     private let onEvent: @Sendable (Event) -> Void
 
@@ -47,6 +48,7 @@ final class PostgresClient: Sendable {
         let (handshake, hasOtherHosts) = (
             try Handshake(configuration, on: platform), configuration.serverNames.count > 1
         )
+        restarts = handshake.restarts
         let onMessage: @Sendable (Substring) -> Void = {
             if let message = try? Message($0) { onEvent(.message(message)) }
         }
@@ -57,6 +59,7 @@ final class PostgresClient: Sendable {
                 let session = Session(
                     procedure,
                     hasOtherHosts: hasOtherHosts,
+                    idleRule: IdleRule(requestTimeout: configuration.requestTimeout),
                     clock: clock,
                     timers: timers,
                     onMessage: onMessage
@@ -148,10 +151,10 @@ final class PostgresClient: Sendable {
     }
 
     /// Like `send`, but throws errors for users. `read` returns `nil` for an answer that does not fit the request.
-    func ask<Value>(_ request: Request, inspect: Call.Inspector? = nil, read: (Answer) -> Value?) async throws -> Value
-    {
+    func ask<Value>(_ request: Request, awaitsStandbys: Bool = false, read: (Answer) -> Value?) async throws -> Value {
         do {
-            guard let value = read(try await send(request, inspect: inspect)) else { throw MalformedAnswer() }
+            let answer = try await awaitsStandbys ? keep(request) : send(request)
+            guard let value = read(answer) else { throw MalformedAnswer() }
             return value
         } catch {
             throw translate(error)

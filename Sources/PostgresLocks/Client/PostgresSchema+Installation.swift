@@ -11,6 +11,11 @@ extension PostgresSchema {
         "run 'dlock schema --apply' on each subscriber, and then here with --subscribers-ready; or use another database"
     static let repairAdvice = "when no lock is held, drop it (DROP SCHEMA … CASCADE) and run 'dlock schema --apply'"
 
+    /// A backup role cannot read a new schema, which fails its whole dump. A migration tool would drop the schema.
+    package var exclusionAdvice: String {
+        "leave it out of dumps (pg_dump --exclude-schema=\(name)) and of generated migrations"
+    }
+
     var installationAdvice: String {
         "have an administrator run the SQL that 'dlock schema\(name == "dlock" ? "" : " --name \(name)")' prints"
     }

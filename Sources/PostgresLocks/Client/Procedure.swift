@@ -1,4 +1,5 @@
 import DistributedLocks
+import Logging
 import NIOCore
 import NetworkSupport
 import Synchronization
@@ -19,12 +20,20 @@ final class Procedure: Sendable {
     let caller: Caller
     /// The connection, and what the handshake has read about its server.
     let server: ServerState
+    let restarts: RestartWatch
     private let configuration: PostgresConfiguration
     private let platform: ClientPlatform
     private let mark = Mutex<Int64?>(nil)
     private let installationProgress = Mutex<LeaseClock.Instant?>(nil)
 
-    init(_ caller: Caller, on server: ServerState, _ configuration: PostgresConfiguration, _ platform: ClientPlatform) {
+    init(
+        _ caller: Caller,
+        on server: ServerState,
+        _ configuration: PostgresConfiguration,
+        _ platform: ClientPlatform,
+        _ restarts: RestartWatch
+    ) {
+        self.restarts = restarts
         (self.caller, self.server, self.configuration, self.platform) = (caller, server, configuration, platform)
     }
 
@@ -53,12 +62,13 @@ final class Procedure: Sendable {
         update(tables: tables)
     }
 
-    /// Runs a batch, and completes with its result: a line for each request, then any messages for this client.
+    /// Runs a batch, and completes with its result: the server's mark, a line for each request, then any messages.
     ///
     /// Call it on the event loop, and only after the previous batch has completed. `completion` runs on the event loop.
     func call(_ requests: [Request], then completion: @escaping @Sendable (Result<String, any Error>) -> Void) {
-        guard tables == nil else {
-            return server.connection.bound.value.send(caller.statement(requests)) { reply in
+        if let tables {
+            let statement = caller.statement(restarts.opening(requests, tables: tables))
+            return server.connection.bound.value.send(statement) { reply in
                 // The result is the only column of the only row.
                 completion(reply.map { $0.first?.first.flatMap { $0 } ?? "" })
             }
@@ -91,6 +101,7 @@ final class Procedure: Sendable {
                 throw ConnectionFailure(.denied, "cannot install the schema: \(reason)")
             }
             installationProgress.withLock { $0 = platform.clock.now }
+            platform.logger.warning("installed the schema \(server.schema.name); \(server.schema.exclusionAdvice)")
             server = try await readServerState()
         }
         return try await disconnectingOnError {

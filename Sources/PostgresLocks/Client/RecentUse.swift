@@ -14,7 +14,7 @@ struct RecentUse: Sendable {
     mutating func record(_ operation: Request.Operation, at now: LeaseClock.Instant) {
         let time: Duration
         switch operation {
-        case .acquire, .heartbeat, .mail, .reconnect, .park, .connections: return
+        case .acquire, .heartbeat, .mail, .reconnect, .park, .connections, .standbys: return
         case .watch: time = Request.watchTime
         case .release, .renew, .mode, .writeNote: time = .seconds(10)
         case .status, .list, .note, .force:

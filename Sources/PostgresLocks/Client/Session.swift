@@ -33,6 +33,7 @@ final class Session: Sendable {
     let procedure: Procedure
     /// Whether the configuration names another server to fail over to.
     private let hasOtherHosts: Bool
+    private let idleRule: IdleRule
     private let connection: ConnectionHandle
     private let clock: LeaseClock
     private let timers: Timers
@@ -42,12 +43,14 @@ final class Session: Sendable {
     init(
         _ procedure: Procedure,
         hasOtherHosts: Bool,
+        idleRule: IdleRule,
         clock: LeaseClock,
         timers: Timers,
         onMessage: @escaping @Sendable (Substring) -> Void
     ) {
         (self.procedure, connection, self.clock, self.timers) = (procedure, procedure.server.connection, clock, timers)
         (self.hasOtherHosts, self.onMessage) = (hasOtherHosts, onMessage)
+        self.idleRule = idleRule
     }
 
     /// When a batch was last answered.
@@ -111,6 +114,12 @@ final class Session: Sendable {
             state.batch = state.queue.nextBatch(isDistant: state.batchingDelay.isDistant)
             state.isBusy = !state.batch.isEmpty
             state.silenceDeadline = state.batch.lazy.map { $0.silenceLimit }.min().map(now.advanced(by:))
+            // Renewals have their own limit. A release is retried anyway, and a login is slow where replies are.
+            if !state.batch.contains(where: { [.renew, .release].contains($0.request.operation) }),
+                let end = idleRule.deadline(sent: now, lastAnswer: state.lastAnswer)
+            {
+                state.silenceDeadline = state.silenceDeadline.map { min($0, end) }
+            }
             if let end = state.silenceDeadline { scheduleCheck(at: end, &state) }
             return state.batch
         }
@@ -166,12 +175,16 @@ final class Session: Sendable {
         for call in calls where call.deadline.instant(lastProgress: progress) <= now {
             call.fail(RequestFailure.overdue)
         }
-        if isSilent { connection.end("the server was silent for too long") }
+        if isSilent { connection.end("the server was silent for too long; if it is slow, raise timeout") }
     }
 
     /// Hands each call its line of the result. The lines after those are messages for this client.
     private func answer(_ batch: [Call], _ text: String) {
         var lines = WordReader(text[...], separator: "\n")
+        // The answers of a database without the schema have no mark.
+        if text.utf8.starts(with: ServerMark.keyword.utf8), let mark = try? ServerMark(lines.next()) {
+            procedure.restarts.record(mark)
+        }
         for call in batch { call.succeed((try? lines.next()) ?? "") }
         // Messages beyond the limit are dropped. They are only hints, and heartbeats make up for them.
         for _ in 0..<WordReader.maximumCount {

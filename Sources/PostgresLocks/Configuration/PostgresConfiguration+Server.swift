@@ -36,6 +36,8 @@ extension PostgresConfiguration: ServerConfiguration {
             .timeout,
             .timeout("connect-timeout", \.connectTimeout, explicit: \.connect, "the timeout of one connection attempt"),
             .connectWait,
+            restartGraceOption,
+            durabilityOption,
         ] + URLOption.security
 
     private static let requireAuthOption: URLOption<Self> = {
@@ -115,6 +117,11 @@ extension PostgresConfiguration: ServerConfiguration {
         )
         return "postgres://\(user ?? "")\(hosts.joined(separator: ","))\(path ?? "")"
     }
+}
+
+extension PostgresConfiguration: DataLossConfiguration {
+    package var hasExplicitGrace: Bool { restartGrace != Self.defaultRestartGrace }
+    package var shortestPause: Duration { restartGrace ?? .zero }
 }
 
 extension ServerTLS {

@@ -87,6 +87,15 @@ public struct PostgresConfiguration: Hashable, Sendable {
     public var requestTimeout: Duration = .seconds(5) {
         didSet { explicitTimeouts.request = requestTimeout }
     }
+    /// For how long a server grants no lock after a failover, a restore or `TRUNCATE`, so that the holders of lost locks
+    /// have stopped; 30 s by default. A holder relies on its lease for at most this long without a renewal. All clients
+    /// need the same value.
+    ///
+    /// `nil` turns the pause off: those events can then give two holders.
+    public var restartGrace: Duration? = PostgresConfiguration.defaultRestartGrace
+    /// Whether job marks, sequence numbers and detached leases must be on the standbys that have a replication slot
+    /// before they count. If `false`, a failover can repeat a job.
+    public var isDurable = true
     package private(set) var explicitTimeouts = ExplicitTimeouts()
 }
 

@@ -33,7 +33,7 @@ struct LoginRetryRule {
         return Self.check.unseen(
             "\(setting) is not shown, and can outlast a lease of \(ttl.shortText)",
             remedy: "If the pooler is PgBouncer, set server_login_retry = 1, or use a lease (--ttl) of \(safeLease) "
-                + "or more. PAUSE it for a planned restart."
+                + "or more, and as long a restart-grace. PAUSE it for a planned restart."
         )
     }
 }

@@ -24,13 +24,46 @@ struct PostgresDiagnosis {
                 let remedy = "Run the doctor again after the first lock, which installs or upgrades the schema."
                 return findings + [Finding.Check.trial.unseen("no lock was tried", remedy: remedy)]
             }
-            let trial = await checkup.trial(of: checkup.scratchName()) { _ in
-                try PostgresStore(configuration, clock: checkup.clock, random: checkup.random, logger: checkup.logger)
-            }
-            return findings + [trial]
+            let store = try diagnosis.makeStore(grace: configuration.restartGrace)
+            let losses = await diagnosis.examineLosses(with: store.client)
+            await store.close()
+            // The names of the trial are new, so it need not wait for a pause.
+            let trial = await checkup.trial(of: checkup.scratchName()) { _ in try diagnosis.makeStore(grace: nil) }
+            return findings + losses + [trial]
         } catch {
             return [.noConnection(LockError(error, store: configuration.label))]
         }
+    }
+
+    private func makeStore(grace: Duration?) throws(LockError) -> PostgresStore {
+        var configuration = configuration
+        configuration.restartGrace = grace
+        return try PostgresStore(configuration, clock: checkup.clock, random: checkup.random, logger: checkup.logger)
+    }
+
+    /// Sends a request as each client does, which starts a pause that is due. Then waits for the standbys as a job does.
+    private func examineLosses(with client: PostgresClient) async -> [Finding] {
+        var findings: [Finding] = []
+        do {
+            try await client.send(Request(.note, LockName(checkup.scratchName())).kept())
+            findings.append(restartGrace(in: client.restarts.pause))
+            if configuration.isDurable, let mark = client.restarts.mark, mark.hasStandbys {
+                try await client.awaitStandbys(ofServer: mark)
+            }
+        } catch let error as LockError where error.cause == .unconfirmed {
+            findings.append(Self.standbys.warning("\(error)", remedy: "Jobs and sequences fail until it catches up."))
+        } catch {
+            findings.append(.noConnection(LockError(error, store: configuration.label)))
+        }
+        return findings
+    }
+
+    private static let standbys = Finding.Check("standbys", why: "Jobs wait for each standby that has a slot.")
+
+    private func restartGrace(in pause: GrantPause?) -> Finding {
+        guard let grace = configuration.restartGrace else { return .noRestartGrace(in: "a failover or a restore") }
+        return Finding.pause(pause, requestTimeout: configuration.requestTimeout)
+            ?? Finding.Check.restartGrace.ok("a failover or a restore pauses grants for \(grace.shortText)")
     }
 
     private func examine(_ server: ServerState) async throws -> [Finding] {
@@ -44,17 +77,18 @@ struct PostgresDiagnosis {
         guard start.isFit else { return start }
         let asked = checkup.wallClock.now
         let values = try await connection.values(server.query(ServerRules.sql))
-        let rules = ServerRules(values: values, ttl: checkup.ttl)
+        let lease = configuration.capabilities.reliance(on: checkup.ttl)
+        let rules = ServerRules(values: values, ttl: lease)
         let clock = Finding.clock(rules.time, asked: asked, answered: checkup.wallClock.now)
         let roundTrip = try await checkup.medianTime { try await connection.rows(.simple("SELECT 1")) }
-        let limit = min(configuration.requestTimeout, configuration.silenceLimit(for: [checkup.ttl]))
+        let limit = min(configuration.requestTimeout, configuration.silenceLimit(for: [lease]))
         let route = RouteRules(configuration, connection)
         var routeFindings: [Finding] = [
             .roundTrip(roundTrip, limit: limit, remedy: "Use a longer lease and timeout, or a closer server."), clock,
             route.tls, route.users,
             route.pooler(isPooled: server.isPooled, sharesProcesses: try await sharesProcesses(server)),
         ]
-        if server.isPooled { routeFindings.append(LoginRetryRule(ttl: checkup.ttl).finding) }
+        if server.isPooled { routeFindings.append(LoginRetryRule(ttl: lease).finding) }
         return try await start + routeFindings + examineSchema(server) + (server.isInstalled ? [rules.bloat] : [])
             + rules.findings
     }

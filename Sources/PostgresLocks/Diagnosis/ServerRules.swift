@@ -17,6 +17,10 @@ struct ServerRules {
           ('time', (date_part('epoch', clock_timestamp()) * 1e6)::bigint::text),
           ('connections', (SELECT sum(numbackends) FROM pg_stat_database)::text),
           ('standbys', (SELECT count(*) FROM pg_stat_replication)::text),
+          ('without-slot', (SELECT count(*) FROM pg_stat_replication
+                             WHERE application_name NOT IN ('pg_basebackup', 'pg_receivewal')
+                               AND NOT EXISTS (SELECT FROM pg_replication_slots
+                                                WHERE active_pid = pid AND NOT temporary))::text),
           ('bytes', (SELECT sum(pg_total_relation_size(oid)) FROM t)::text),
           ('dead-rows', (SELECT sum(pg_stat_get_dead_tuples(oid)) FROM t)::text)
         """
@@ -47,7 +51,7 @@ struct ServerRules {
     }
 
     private var failover: Finding {
-        let check = Finding.Check("failover", why: "A standby that has missed a grant grants the lock again.")
+        let check = Finding.Check("failover", why: "A standby that has missed a job's mark runs the job again.")
         switch (
             isSynchronous: values["synchronous_standby_names"]?.isEmpty == false, hasStandby: number("standbys") > 0
         ) {
@@ -56,8 +60,9 @@ struct ServerRules {
             let remedy = "Start the standby, or change synchronous_standby_names."
             return check.unfit("grants wait for a synchronous standby, and none is connected", remedy: remedy)
         case (false, true):
-            let remedy = "Set synchronous_standby_names, or protect writes with dlock.guard or the fencing token."
-            return check.warning("replication is asynchronous", remedy: remedy)
+            guard number("without-slot") > 0 else { return check.ok("jobs wait for each standby's replication slot") }
+            let remedy = "Give it a slot (primary_slot_name), or set synchronous_standby_names."
+            return check.warning("an asynchronous standby has no replication slot", remedy: remedy)
         case (false, false):
             return check.ok("no standby is connected; one that an archive or the storage feeds is not visible")
         }

@@ -29,9 +29,19 @@ enum Answer: Sendable {
     case list([LockStatus])
     case note(LockNote)
     case connections(used: Int32, limit: Int32)
+    /// A position in the log, and the slot of a standby that has not reached it.
+    case standbys(position: Int64, behind: String?)
     /// The answers without a value. A renewal gets `held`, `awaited` (held, and another claim waits), `lost`, or
     /// `replaced` (lost, and the tables were replaced). A `postponed` status did not fit into its batch's reply.
     case released, unknown, held, awaited, lost, replaced, refused, written, postponed, ok
+
+    /// Whether a note, a renewal or a release has taken effect.
+    var confirmsWrite: Bool {
+        switch self {
+        case .written, .held, .awaited, .released: true
+        default: false
+        }
+    }
 
     init(_ line: Substring) throws(MalformedAnswer) {
         var words = WordReader(line)
@@ -64,6 +74,7 @@ enum Answer: Sendable {
             let time = UnixTime(microseconds: try words.number())
             self = .note(LockNote(bytes: words.isEmpty ? [] : try words.bytes(), storeTime: time))
         case "connections": self = try .connections(used: words.number(), limit: words.number())
+        case "standbys": self = try .standbys(position: words.number(), behind: words.isEmpty ? nil : "\(words.next())")
         case "replaced": self = .replaced
         case "unknown": self = .unknown
         case "awaited": self = .awaited

@@ -9,7 +9,7 @@ import NetworkSupport
 struct Request: Sendable {
     enum Operation: String {
         case acquire, heartbeat, release, renew, mode, force, status, watch, list, note, mail, reconnect
-        case park, connections
+        case park, connections, standbys
         case writeNote = "write-note"
     }
 
@@ -82,6 +82,25 @@ struct Request: Sendable {
         add("note", bytes: note)
     }
 
+    /// Asks for a standby that has not reached a position in the log; by default its present end.
+    init(standbysAt position: Int64?) {
+        self.init(.standbys)
+        add("place", position)
+    }
+
+    /// Adds the fields that count for a whole batch: the client's restart grace, and the tables that it has used.
+    mutating func openBatch(grace: Duration?, knownTables: Int64?) {
+        add("grace", grace?.expiryMilliseconds ?? 0)
+        add("knew", knownTables)
+    }
+
+    /// Asks whether standbys have yet to get this write; see ``ServerMark/hasStandbys``.
+    func kept() -> Request {
+        var request = self
+        request.add("keep", true)
+        return request
+    }
+
     /// Adds what the client last saw: the tables' mark, which changes when they are replaced, and the holders ahead of
     /// it. From these the server can tell that a restore or a failover has lost a holder.
     func seen(in tables: Int64?, behind holders: SeenHolders? = nil) -> Request {
@@ -112,7 +131,7 @@ struct Request: Sendable {
         case .list: "list"
         case .note: "note \(time.microseconds)"
         case .mail, .reconnect: "ok"
-        case .park, .connections: "refused"
+        case .park, .connections, .standbys: "refused"
         }
     }
 

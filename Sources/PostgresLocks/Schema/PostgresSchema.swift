@@ -6,7 +6,7 @@ public import DistributedLocks
 /// ``sql`` to do either yourself, as in a migration.
 public struct PostgresSchema: Hashable, Sendable {
     /// The version that this library installs, and the oldest one that it uses.
-    public static let version = 7
+    public static let version = 8
 
     /// The name of the schema.
     public let name: String

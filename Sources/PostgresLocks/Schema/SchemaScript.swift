@@ -31,11 +31,12 @@ struct SchemaScript {
 
     var version = PostgresSchema.version
     /// The changes of tables and types, by the version that has made them. Each runs once.
-    var steps = [1: dlock_tables_1_sql, 3: dlock_tables_3_sql, 4: dlock_tables_4_sql].mapValues { String(cString: $0) }
+    var steps = [1: dlock_tables_1_sql, 3: dlock_tables_3_sql, 4: dlock_tables_4_sql, 8: dlock_tables_8_sql]
+        .mapValues { String(cString: $0) }
     /// Routines and views. Each upgrade replaces all of them.
     var routines = [
-        dlock_queue_sql, dlock_status_sql, dlock_requests_sql, dlock_batch_sql, dlock_sweep_sql, dlock_run_sql,
-        dlock_guard_sql, dlock_meta_sql,
+        dlock_queue_sql, dlock_status_sql, dlock_requests_sql, dlock_batch_sql, dlock_sweep_sql, dlock_grace_sql,
+        dlock_run_sql, dlock_guard_sql, dlock_meta_sql,
     ].map { String(cString: $0) }
 
     /// Fills in the placeholders of install.sql.

@@ -33,9 +33,21 @@ final class LossChecks: Sendable {
     ///
     /// - Returns: Why the claim is lost; `nil` if it is held.
     @discardableResult
-    func confirm(_ claim: LockClaim, extendingBy ttl: Duration? = nil) async throws -> LossReason? {
+    func confirm(_ claim: LockClaim, extendingBy ttl: Duration? = nil, awaitsStandbys: Bool = false) async throws
+        -> LossReason?
+    {
         let request = Request(.renew, claim, for: ttl).seen(in: tables.withLock { $0 })
-        let answer = try await client.send(request, lease: ttl, until: client.fixedDeadline)
+        let deadline = client.fixedDeadline
+        let answer =
+            if awaitsStandbys {
+                try await client.keep(request, until: deadline)
+            } else {
+                try await client.send(
+                    request,
+                    lease: ttl.map(client.configuration.capabilities.reliance),
+                    until: deadline
+                )
+            }
         switch answer {
         case .held: return nil
         case .awaited:

@@ -49,6 +49,7 @@ extension PostgresStore: QueueStore {
         let deadline = moving(deadline, of: record, sent: sent)
         let answer = try await client.send(request, until: deadline) { [self] in
             if sighting != nil { forgetSighting(of: record.name, after: $0) }
+            try checkPause(behind: $0, of: record)
             guard case .queued(let place, let ahead, let blocker, let holders) = $0 else { return }
             let position = QueuePosition(record.claim, deadline: record.effort.waitLimit.deadline)
             client.positions.withLock { $0[record.owner] = position }
@@ -58,7 +59,10 @@ extension PostgresStore: QueueStore {
         switch answer {
         case .granted(let token): return .granted(ServerGrant(token: token, confirmed: sent))
         case .busy where lacksPlace: return .declined(queuedAt: try await nextPlace(record, until: deadline))
-        case .busy(let contention): return .busy(contention)
+        case .busy(let contention):
+            guard client.restarts.mark?.pause ?? .zero > .zero else { return .busy(contention) }
+            try await queue.sleep(for: client.restarts.pause?.remaining ?? .zero, record)
+            return .declined(queuedAt: attempt.queuedAt)
         case .limit(let limit): return .otherLimit(limit)
         case .queued:
             if let position = client.positions.withLock({ $0[record.owner] }) { waits(at: position) }
@@ -67,12 +71,20 @@ extension PostgresStore: QueueStore {
         }
     }
 
+    /// If a pause is what keeps a claim from its lock: logs that, or throws if the claim cannot wait for its end.
+    private func checkPause(behind answer: Answer, of record: ClaimRecord) throws(PauseRefusal) {
+        if case .granted = answer { return }
+        guard let pause = client.restarts.pause else { return }
+        try queue.checkEnd(of: pause, for: record)
+        client.restarts.announce(pause)
+    }
+
     /// A deadline that moves while the server answers other requests, but not beyond the caller's wait limit or half of
     /// the lease. The lease counts from `sent`, so a grant must not come when most of it has passed.
     private func moving(_ deadline: LeaseClock.Instant, of record: ClaimRecord, sent: LeaseClock.Instant)
         -> CallDeadline
     {
-        let halfLease = sent.advanced(by: record.claimant.ttl / 2)
+        let halfLease = sent.advanced(by: queue.reliance(on: record) / 2)
         let latest = min(halfLease, record.effort.waitLimit.deadline ?? halfLease)
         return .moving(deadline, timeout: client.configuration.requestTimeout, latest: latest)
     }
@@ -96,6 +108,8 @@ extension PostgresStore: QueueStore {
     package func withdraw(_ record: ClaimRecord, until deadline: LeaseClock.Instant) async throws -> Contention? {
         let answer = try await client.send(Request(.release, record.claim), until: .fixed(deadline))
         repeater.released(record.claim)
+        // A pause that has begun during the wait is no conflict either.
+        if let pause = client.restarts.pause { throw PauseRefusal(pause: pause) }
         return if case .withdrawn(let contention) = answer { contention } else { nil }
     }
 

@@ -20,8 +20,13 @@ extension PostgresStore {
     private func renew(_ request: RenewalRequest) async -> Renewal {
         let sent = clock.now
         do {
-            if let loss = try await checks.confirm(request.claim, extendingBy: request.ttl) { return .refused(loss) }
-            return .confirmed(.until(LeaseTerm(ttl: request.ttl).deadline(confirmedBySending: sent)))
+            // A detached lease lasts for all of its time: it has no holder that could stop before the end of a pause.
+            let reliance = request.isDurable ? request.ttl : capabilities.reliance(on: request.ttl)
+            let isKept = request.isDurable && client.configuration.mustKeep(.detachedLease(ttl: request.ttl))
+            if let loss = try await checks.confirm(request.claim, extendingBy: request.ttl, awaitsStandbys: isKept) {
+                return .refused(loss)
+            }
+            return .confirmed(.until(LeaseTerm(ttl: reliance).deadline(confirmedBySending: sent)))
         } catch {
             return .unknown(LockError(error, store: label))
         }
@@ -55,8 +60,15 @@ extension PostgresStore {
 
     /// Replaces the note beside the name of a held claim, for at most ten years; see `LockStore.writeNote`.
     public func writeNote(_ bytes: [UInt8], under claim: LockClaim, keptFor time: Duration) async throws -> Bool {
+        try await writeNote(bytes, under: claim, keptFor: time, awaitsStandbys: false)
+    }
+
+    func writeNote(_ bytes: [UInt8], under claim: LockClaim, keptFor time: Duration, awaitsStandbys: Bool)
+        async throws -> Bool
+    {
         try LockNote.check(bytes)
-        return try await client.ask(Request(note: bytes, under: claim, for: time)) { answer -> Bool? in
+        let request = Request(note: bytes, under: claim, for: time)
+        return try await client.ask(request, awaitsStandbys: awaitsStandbys) { answer -> Bool? in
             switch answer {
             case .written: true
             case .lost: false

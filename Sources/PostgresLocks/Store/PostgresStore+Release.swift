@@ -19,7 +19,9 @@ extension PostgresStore {
 
     package func sendRelease(of claim: LockClaim, keptFor kept: Duration?) async throws -> ClaimRemoval {
         let start = clock.now
-        let removal = try await client.ask(Request(.release, claim, for: kept)) { answer -> ClaimRemoval? in
+        let request = Request(.release, claim, for: kept)
+        let awaitsStandbys = kept.map { client.configuration.mustKeep(.deferredRelease(delay: $0)) } ?? false
+        let removal = try await client.ask(request, awaitsStandbys: awaitsStandbys) { answer -> ClaimRemoval? in
             switch answer {
             case .released: .removed
             case .withdrawn: kept == nil ? .removed : .notFound

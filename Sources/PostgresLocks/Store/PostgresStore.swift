@@ -10,14 +10,16 @@ import Synchronization
 /// inside your own transaction; see ``PostgresGuard``.
 ///
 /// All locks share one connection, which is opened on first use. A lease outlives that connection, so a reconnect
-/// within its time to live loses no lock. The first acquire installs a missing schema.
+/// within its time to live, and within the restart grace, loses no lock.
+///
+/// The first acquire installs a missing schema.
 public final class PostgresStore: LockStore {
     /// The servers and the database, without user or password.
     public let label: String
     /// The clock of deadlines.
     public let clock: LeaseClock
     /// All modes, in order, with leases from 100 ms to 30 days.
-    public let capabilities = StoreCapabilities.leasedQueue
+    public let capabilities: StoreCapabilities
     /// The event loop of the connection. Tasks that run there must not block.
     public var executor: (any TaskExecutor)? { loop }
     private let loop: EventLoopExecutor
@@ -70,7 +72,8 @@ public final class PostgresStore: LockStore {
         clock = platform.clock
         self.client = client
         (loop, shutdown) = (platform.executor, StoreShutdown(on: platform))
-        queue = QueueClient(configuration, on: platform, timers: client.timers)
+        capabilities = configuration.capabilities
+        queue = QueueClient(configuration, on: platform, timers: client.timers, capabilities: capabilities)
         checks = LossChecks(client, queue: queue, on: platform)
         poller = MailPoller(client, queue: queue, tasks: tasks)
         parking = Parking(client, queue: queue, on: platform)
@@ -137,8 +140,11 @@ public final class PostgresStore: LockStore {
         case .message(.ended(let owner)): checks.hasEnded(owner)
         case .message(.changed(let name)): observers.raise(name)
         case .denied(let error): queue.failWaiters(error) { _ in true }
-        case .confirmed(let position): waits(at: position)
+        case .confirmed(let position):
+            if let pause = client.restarts.pause { client.restarts.announce(pause) }
+            waits(at: position)
         case .reconnected:
+            client.restarts.reconnected()
             // Messages may have been lost, so every waiter, holder and reader checks again.
             queue.confirmWaiters { _ in true }
             checks.checkAll()
@@ -176,6 +182,6 @@ extension PostgresStore: Reconnecting {
         queue.lookups.limit(ofRequestAt: start)
     }
 
-    /// Always `false`: the errors of a failover are all `unreachable` already.
-    package func isPartOfFailover(_ failure: LockError) -> Bool { false }
+    /// A standby may catch up. The other errors of a failover are all `unreachable` already.
+    package func isPartOfFailover(_ failure: LockError) -> Bool { failure.cause == .unconfirmed }
 }

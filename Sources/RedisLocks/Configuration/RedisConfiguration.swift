@@ -45,7 +45,7 @@ public struct RedisConfiguration: Hashable, Sendable {
         didSet { hasExplicitGrace = true }
     }
     /// A grace that the user has set also applies to a new server on this machine.
-    private(set) var hasExplicitGrace = false
+    package private(set) var hasExplicitGrace = false
     /// Whether job marks, sequence numbers and detached leases must be on the replicas and on disk before they count.
     /// A server that cannot keep them then refuses them. If `false`, a crash or a failover can repeat a job.
     public var isDurable = true

@@ -23,7 +23,7 @@ final class PendingRequest: Sendable {
     let sent: LeaseClock.Instant
     /// How long the server may be silent after this request before the connection is given up; if `nil`, a while longer
     /// than until the deadline.
-    private let silenceLimit: Duration?
+    let silenceLimit: Duration?
     /// Gets the result of a request that no task waits for, on any thread. It must not block.
     private let onEnd: Ending?
     private let slot = ReplySlot<Result<RESPValue, RequestFailure>>()

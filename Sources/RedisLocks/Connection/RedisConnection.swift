@@ -36,6 +36,7 @@ final class RedisConnection: Sendable {
     /// The timers of the checks for overdue replies.
     private let timers: Timers
     private let silenceTime: Duration?
+    private let idleRule: IdleRule
     private let outbox = Mutex(Outbox())
     private let arrival = Mutex<LeaseClock.Instant?>(nil)
 
@@ -57,6 +58,7 @@ final class RedisConnection: Sendable {
         self.reader = NIOLoopBound(reader, eventLoop: eventLoop)
         self.timers = timers
         silenceTime = reader.silenceHandler?.time
+        idleRule = reader.idleRule
     }
 
     /// Sends a request, which ends sooner or later, whatever happens.
@@ -65,6 +67,7 @@ final class RedisConnection: Sendable {
     ///   - request: The request.
     ///   - isLocked: Whether the caller holds a mutex, so that nothing else may be done in this step.
     func send(_ request: PendingRequest, isLocked: Bool = false) {
+        if request.silenceLimit == nil { closeIfForgotten(sent: request.sent) }
         let isInLoop = eventLoop.inEventLoop
         let path = outbox.withLock { outbox -> SendPath in
             guard !outbox.isClosed else { return .closed }
@@ -85,6 +88,15 @@ final class RedisConnection: Sendable {
         case .queued(_, isBurst: true) where isInLoop && !isLocked: flush()
         case .queued(isFirst: true, _): eventLoop.execute { self.flush() }
         case .queued: break
+        }
+    }
+
+    /// Ends a connection that has been idle, unless the server answers soon; see `IdleRule`.
+    private func closeIfForgotten(sent: LeaseClock.Instant) {
+        let last = lastArrival
+        guard let deadline = idleRule.deadline(sent: sent, lastAnswer: last) else { return }
+        timers.schedule(at: deadline) { [weak self] in
+            if let self, lastArrival == last { close() }
         }
     }
 

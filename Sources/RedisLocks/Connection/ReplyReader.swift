@@ -13,6 +13,7 @@ final class ReplyReader {
 
     private let clock: LeaseClock
     private let silenceLimit: Duration
+    let idleRule: IdleRule
     private let maximumOwed: Int
     private var decoder: RESPDecoder
     private var owed = ReplyQueue<ScriptBatch>()
@@ -42,6 +43,7 @@ final class ReplyReader {
     init(clock: LeaseClock, configuration: RedisConfiguration) {
         self.clock = clock
         silenceLimit = configuration.requestTimeout
+        idleRule = IdleRule(requestTimeout: configuration.requestTimeout)
         maximumOwed = configuration.limits.outstandingRequests
         decoder = RESPDecoder(limits: configuration.limits.replies)
         lastArrival = clock.now
@@ -110,7 +112,7 @@ final class ReplyReader {
             next = min(next ?? check, check)
         }
         if isTooSilent {
-            close(ConnectionFailure(.passing, "the server has been silent for too long"))
+            close(ConnectionFailure(.passing, "the server has been silent for too long; if it is slow, raise timeout"))
             return nil
         }
         if let silenceHandler, let firstSent {

@@ -1,4 +1,5 @@
 import DistributedLocks
+import NetworkSupport
 
 /// Judges for `dlock doctor` whether a lease, the time for which Redis keeps a lock without a renewal, is long enough
 /// to outlast a retry and a failover. It is a value without I/O.

@@ -2,10 +2,7 @@ import DistributedLocks
 import NetworkSupport
 
 extension RedisDiagnosis {
-    private static let restartGrace = Finding.Check(
-        "restart-grace",
-        why: "A server that may have lost locks must grant none until their holders have stopped."
-    )
+    private static let restartGrace = Finding.Check.restartGrace
 
     /// Checks the primary of a lock as each client does. That writes its mark, and so starts a pause that is due.
     func restartGrace(beside keys: LockKeys, _ facts: ServerFacts, _ store: RedisStore) async throws -> Finding {
@@ -15,15 +12,9 @@ extension RedisDiagnosis {
         } catch let error as RESPError {
             return Self.restartGrace.unfit("\(store.translate(error, in: nil))", remedy: "Fix what the error names.")
         }
-        guard let restartGuard else {
-            return Self.restartGrace.warning(
-                "off: a restart, a failover or an eviction can give two holders",
-                remedy: "Remove restart-grace=off from the URL, unless this is a test."
-            )
-        }
-        // A request does not even fail in such a short pause.
-        if let pause = restartGuard.pause, pause.remaining >= configuration.requestTimeout {
-            return Self.restartGrace.warning(pause.reason, remedy: "Wait for that long.")
+        guard let restartGuard else { return .noRestartGrace(in: "a restart, a failover or an eviction") }
+        if let warning = Finding.pause(restartGuard.pause, requestTimeout: configuration.requestTimeout) {
+            return warning
         }
         // The mark alone proves nothing: a user with more rights may have written it.
         guard restartGuard.answer?.hidesRun == false, facts["run_id"] != nil else {

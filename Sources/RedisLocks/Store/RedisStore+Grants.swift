@@ -4,11 +4,6 @@ package import NetworkSupport
 // When work may begin under a grant: after the server's pause (`RestartGuard`), while a majority names the server as a
 // primary (`MajorityWatch`), and once the required replicas have it (`Replication`).
 
-/// A request cannot wait for the end of a pause.
-struct PauseRefusal: Error {
-    let pause: GrantPause
-}
-
 extension RedisStore: GrantConfirming {
     package func accepted(_ grant: ServerGrant, of record: ClaimRecord) -> ServerGrant? {
         let slot = calls.slot(of: record)
@@ -82,7 +77,7 @@ extension RedisStore: GrantConfirming {
             grant.isChecked = true
             if let server = restartGuard.trustedServer(of: grant) { return (grant, server) }
             if let pause = try awaitablePause(of: restartGuard, record) {
-                try await sleep(for: min(pause.remaining, queue.reliance(on: record) / 3), record)
+                try await queue.sleep(for: min(pause.remaining, queue.reliance(on: record) / 3), record)
             }
             needsRenewal = true
         }
@@ -96,7 +91,7 @@ extension RedisStore: GrantConfirming {
         var deadline = deadline
         let restartGuard = try await calls.settledGuard(of: calls.slot(of: record), until: deadline)
         if let pause = try restartGuard.flatMap({ try awaitablePause(of: $0, record) }), !record.mayWait {
-            try await sleep(for: pause.remaining, record)
+            try await queue.sleep(for: pause.remaining, record)
             deadline = calls.standardDeadline
         }
         // Closing may have sent its releases meanwhile.
@@ -115,15 +110,8 @@ extension RedisStore: GrantConfirming {
     /// - Throws: ``PauseRefusal`` if it cannot.
     private func awaitablePause(of restartGuard: RestartGuard, _ record: ClaimRecord) throws -> GrantPause? {
         guard let pause = restartGuard.pause else { return nil }
-        let limit = record.mayWait ? record.effort.waitLimit.deadline : record.effort.end
-        let endsInTime = limit.map { clock.now.advanced(by: pause.remaining) < $0 } ?? true
-        guard endsInTime, !pause.isEndless else { throw PauseRefusal(pause: pause) }
+        try queue.checkEnd(of: pause, for: record)
         restartGuard.announce(pause)
         return pause
-    }
-
-    private func sleep(for time: Duration, _ record: ClaimRecord) async throws {
-        try await record.interruption.running { [tasks, clock] in _ = await tasks.pause(for: time, on: clock) }
-        try Task.checkCancellation()
     }
 }

@@ -1,4 +1,5 @@
 package import DistributedLocks
+import NetworkSupport
 
 extension RedisStore: RestartAware {
     package func pause(of name: LockName) async throws -> GrantPause? {

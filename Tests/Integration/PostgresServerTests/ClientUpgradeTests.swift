@@ -16,7 +16,7 @@ import Testing
         case installNever, grantsOnly, superuser, ownerWithoutCreate, publication
     }
 
-    @Test(arguments: PostgresKind.forSlowTests, [1, 3, 4, 5])
+    @Test(arguments: PostgresKind.forSlowTests, [1, 3, 4, 5, 7])
     func `The first requests of the owner give what it would install`(_ kind: PostgresKind, from: Int) async throws {
         let (old, new) = (try await TestSchema.old(kind, version: from), try await TestSchema.new(kind))
         try await new.install()

@@ -38,7 +38,7 @@ import Testing
             await expectError("unreachable", saying: "read-only", "name the primary") {
                 try await PostgresStore(standby.schema.url()).list()
             }
-            let url = primary.schema.url(at: "\(standby.address),\(primary.address)")
+            let url = primary.schema.withoutGrace.url(at: "\(standby.address),\(primary.address)")
             try await StoreKind.postgres.diagnose(url).expect(.ok, "failover", saying: "synchronous")
             try await primary.schema.withServices(at: url) { first, second in
                 let (lease, waiter) = (
@@ -58,7 +58,7 @@ import Testing
 
     @Test func `After a failover that loses a grant the guard refuses its holder, and tokens grow`() async throws {
         try await TestPostgres.withPair(isSynchronous: false) { primary, standby, link in
-            let url = primary.schema.url(at: "\(primary.address),\(standby.address)")
+            let url = primary.schema.withoutGrace.url(at: "\(primary.address),\(standby.address)")
             try await StoreKind.postgres.diagnose(url).expect(.warning, "failover", saying: "asynchronous")
             try await primary.schema.withServices(at: url) { first, second in
                 link.end()
@@ -76,7 +76,7 @@ import Testing
     @Test(arguments: [false, true])
     func `A waiter waits out the lease of a grant that a failover has lost`(afterHeartbeat: Bool) async throws {
         try await TestPostgres.withPair(isSynchronous: false) { primary, standby, link in
-            let url = primary.schema.url(at: "\(primary.address),\(standby.address)")
+            let url = primary.schema.withoutGrace.url(at: "\(primary.address),\(standby.address)")
             try await primary.schema.withServices(at: url) { first, second in
                 link.end()
                 let lease = try await first.lock("a", options: LockOptions(ttl: longLease)).acquire()
@@ -126,7 +126,7 @@ import Testing
     @Test func `Clients leave a former primary that cannot commit, and no server process there`() async throws {
         try await TestPostgres.withPair(isSynchronous: true) { primary, standby, _ in
             let hosts = "\(primary.address),\(standby.address)"
-            try await primary.schema.withServices(at: primary.schema.url(at: hosts)) { first, second in
+            try await primary.schema.withServices(at: primary.schema.withoutGrace.url(at: hosts)) { first, second in
                 for service in [first, second] { try await service.lock("a").expectFree() }
                 try await standby.schema.sql("SELECT pg_promote()")
                 // As a client of 0.2.0 does, this one keeps the name's advisory lock while it waits for the standby.

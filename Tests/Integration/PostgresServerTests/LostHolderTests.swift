@@ -11,7 +11,7 @@ import Testing
     private static let truncation = "LOCK dlock.clients; TRUNCATE dlock.names, dlock.claims, dlock.watchers"
 
     @Test func `Waiters of every kind wait out the holders that a truncation has lost`() async throws {
-        let schema = try await TestSchema.new()
+        let schema = try await TestSchema.new().withoutGrace
         try await LostHolderScene.with(schema.url()) { scene in
             try await scene.holdFirstHalves()
             try await scene.expectProtection(in: schema) { try await schema.sql(Self.truncation) }
@@ -21,7 +21,8 @@ import Testing
     @Test func `Waiters of every kind wait out the holders that a failover has lost, also beside others`() async throws
     {
         try await TestPostgres.withPair(isSynchronous: false) { primary, standby, link in
-            try await LostHolderScene.with(primary.schema.url(at: "\(primary.address),\(standby.address)")) { scene in
+            try await LostHolderScene.with(primary.schema.withoutGrace.url(at: "\(primary.address),\(standby.address)"))
+            { scene in
                 try await scene.holdFirstHalves()
                 let claims = "SELECT owner FROM dlock.claims ORDER BY 1"
                 try await standby.schema.waitFor(primary.schema.sql(claims), from: claims)
@@ -36,7 +37,7 @@ import Testing
 
     @Test(arguments: [LockMode.exclusive, .shared, .permit(of: 3)])
     func `A placeholder admits nobody beside a holder that is left, or after it`(_ mode: LockMode) async throws {
-        let schema = try await TestSchema.new()
+        let schema = try await TestSchema.new().withoutGrace
         try await schema.withServices { first, second in
             let left = try await first.lock("a", in: mode, options: Self.long).acquire()
             // Two clients have seen a later grant.
@@ -72,7 +73,7 @@ import Testing
     func `The next watch or acquire reports the lost holder of a resource, once`(_ name: String, watches: Bool)
         async throws
     {
-        let schema = try await TestSchema.new()
+        let schema = try await TestSchema.new().withoutGrace
         try await withWatcher(of: name, in: schema) { store, pool in
             try await schema.sql(Self.truncation)
             if watches { _ = try await store.status(of: LockName(name), raising: ChangeSignal()) }
@@ -83,7 +84,7 @@ import Testing
     }
 
     @Test func `A watched holder that has ended delays nobody`() async throws {
-        let schema = try await TestSchema.new()
+        let schema = try await TestSchema.new().withoutGrace
         try await withWatcher(of: "a", in: schema) { _, pool in
             try await schema.sql("UPDATE dlock.claims SET expires = 0")
             #expect(try await pool.withResourceIfAvailable { resource, _ in resource } == 0)
@@ -91,7 +92,7 @@ import Testing
     }
 
     @Test func `An acquire in a large batch reports a lost holder too`() async throws {
-        let schema = try await TestSchema.new()
+        let schema = try await TestSchema.new().withoutGrace
         try await schema.lockOnce()
         let owner = OwnerID(from: .system)
         let acquire = #"{"op":"acquire","name":"a","owner":"\#(owner)","ms":1000,"tables":0,"lease":500000}"#

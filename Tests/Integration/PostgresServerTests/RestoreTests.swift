@@ -19,27 +19,11 @@ import Testing
     private static let truncation =
         "TRUNCATE dlock.names, dlock.claims, dlock.notes, dlock.watchers, dlock.mail, dlock.clients, dlock.meta"
 
-    /// Dumps the schema, and returns a closure that restores the dump.
-    private func dump(_ schema: TestSchema, _ options: String...) async throws -> () async throws -> Void {
-        let (folder, url) = (TemporaryFolder(), "postgres://admin@\(schema.server.address)/shop")
-        try await blocking {
-            try ChildProgram.run(["pg_dump", "-Fc", "-n", schema.name, "-f", folder.file("dump"), url] + options)
-        }
-        return {
-            // The restore locks the tables in another order than a request, and can lose the deadlock.
-            try await waitForSuccess(of: "the restore") {
-                try await blocking {
-                    try ChildProgram.run(["pg_restore", "--clean", "-1", "-d", url, folder.file("dump")])
-                }
-            }
-        }
-    }
-
     @Test func `A dump without data and grants works, and the doctor warns of its privileges`() async throws {
         try await TestPostgres.with { server in
-            let schema = server.schema
+            let schema = server.schema.withoutGrace
             try await schema.lockOnce()
-            try await dump(schema, "--schema-only", "--no-acl")()
+            try await schema.dump("--schema-only", "--no-acl")()
             let findings = try await StoreKind.postgres.diagnose(schema.url())
             findings.expect(.ok, "trial")
             // The row of `dlock.meta` is back after the restore and after a truncation.
@@ -54,9 +38,9 @@ import Testing
     @Test(arguments: ["restore", truncation, "DROP SCHEMA dlock CASCADE"])
     func `A waiter waits out the lease of a vanished holder, who learns the cause`(_ action: String) async throws {
         try await TestPostgres.with { server in
-            let (schema, log) = (server.schema, InMemoryLogHandler())
+            let (schema, log) = (server.schema.withoutGrace, InMemoryLogHandler())
             try await schema.install()
-            let restore = try await dump(schema)
+            let restore = try await schema.dump()
             let store = try PostgresStore(schema.url(), logger: Logger(label: "test") { _ in log })
             try await closing(all: [LockService(store), LockService(PostgresStore(schema.url()))]) { services in
                 let holder = try await services[0].lock("a", options: LockOptions(ttl: longLease)).acquire()
@@ -88,7 +72,7 @@ import Testing
     @Test(arguments: PostgresKind.forSlowTests)
     func `A waiter waits out the lease when a copy replaces the database`(_ kind: PostgresKind) async throws {
         try await TestPostgres.with(kind) { server in
-            let schema = server.schema
+            let schema = server.schema.withoutGrace
             try await schema.install()
             let holder = #""name":"a","owner":"\#(OwnerID(from: .system))""#
             try await schema.sql(#"CALL dlock.run('[{"op":"acquire",\#(holder),"ms":1}]')"#)
@@ -119,7 +103,7 @@ import Testing
     /// Returns "granted" or "queued".
     private func returningWaiter(to schema: TestSchema, tables: String) async throws -> String {
         let waiter = #"{"owner":"\#(OwnerID(from: .system))","ms":30000,"place":1,"tables":\#(tables),"lease":500000}"#
-        let heartbeat = #"CALL dlock.run('[{"op":"heartbeat","name":"a","waiters":[\#(waiter)]}]')"#
+        let heartbeat = #"CALL dlock.run('[{"op":"heartbeat","grace":0,"name":"a","waiters":[\#(waiter)]}]')"#
         try await schema.sql(heartbeat)
         // The waiter's return has begun a short pause in grants, in which other waiters can return. Waits for its end.
         try await schema.waitFor([], from: "SELECT 1 FROM dlock.claims WHERE ttl = 0 AND expires > dlock.now()")
@@ -132,7 +116,7 @@ import Testing
         ("TRUNCATE dlock.claims", "queued"),
     ])
     func `Only a loss of the claims makes a returning waiter wait`(_ action: String, _ result: String) async throws {
-        let schema = try await TestSchema.new()
+        let schema = try await TestSchema.new().withoutGrace
         try await schema.install()
         let store = try PostgresStore(schema.url())
         try await closing(LockService(store)) { service in
@@ -144,7 +128,7 @@ import Testing
     }
 
     @Test func `A restored claim lasts as long as the longest lease that a waiter has seen`() async throws {
-        let schema = try await TestSchema.new()
+        let schema = try await TestSchema.new().withoutGrace
         try await schema.withServices { first, second in
             var readers: [Lease] = []
             for ttl in [100, 500] {
@@ -172,7 +156,7 @@ import Testing
     }
 
     @Test func `A holder still excludes others when only its name was truncated`() async throws {
-        let schema = try await TestSchema.new()
+        let schema = try await TestSchema.new().withoutGrace
         try await schema.withServices { first, second in
             let holder = try await first.lock("a").acquire()
             try await schema.sql("TRUNCATE dlock.names")
@@ -187,7 +171,7 @@ import Testing
         ("DROP TABLE dlock.", "meta"),
     ])
     func `The doctor names what a restore has left out`(_ command: String, _ object: String) async throws {
-        let schema = try await TestSchema.new()
+        let schema = try await TestSchema.new().withoutGrace
         try await schema.install()
         let all = try await schema.sql(
             "SELECT relname FROM pg_class WHERE relnamespace = 'dlock'::regnamespace AND relkind <> 'c'"

@@ -23,7 +23,7 @@ import Testing
 
     private func withStore(_ body: (PostgresStore, Proxy) async throws -> Void) async throws {
         try await Proxy.with(schema.server) { proxy in
-            let url = schema.url(at: proxy.address, "timeout=60s", "connect-timeout=60s")
+            let url = schema.url(at: proxy.address, "timeout=60s", "connect-timeout=60s", "restart-grace=1h")
             let store = try PostgresStore(PostgresConfiguration(url: url), clock: clock.leaseClock)
             try await closing(LockService(store)) { _ in try await body(store, proxy) }
         }

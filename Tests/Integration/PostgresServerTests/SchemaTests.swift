@@ -109,7 +109,7 @@ import Testing
     }
 
     @Test func `A dropped schema is installed again, and its holders learn of their loss`() async throws {
-        let schema = try await TestSchema.new()
+        let schema = try await TestSchema.new().withoutGrace
         try await schema.withServices { service, _ in
             let lease = try await service.lock("a").acquire()
             try await schema.sql("DROP SCHEMA dlock CASCADE")

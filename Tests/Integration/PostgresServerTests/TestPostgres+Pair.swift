@@ -7,6 +7,7 @@ extension TestPostgres {
     static func withPair(
         _ kind: PostgresKind = .system,
         isSynchronous: Bool,
+        slot: String? = nil,
         _ body: (TestPostgres, TestPostgres, StreamProxy) async throws -> Void
     ) async throws {
         // Only the requests of locks wait for the standby, so the schema can be installed before there is one.
@@ -15,14 +16,7 @@ extension TestPostgres {
         let silence = "client_min_messages = error"
         try await TestPostgres.with(kind, .init(settings: settings + [silence])) { primary in
             try await primary.schema.install()
-            let link = try StreamProxy(to: primary.port)
-            defer { link.end() }
-            try await TestPostgres.with(kind, .init(primary: link.port)) { standby in
-                try await waitUntil("replication") {
-                    try await primary.schema.sql("SELECT state FROM pg_stat_replication") == ["streaming"]
-                }
-                try await body(primary, standby, link)
-            }
+            try await primary.withStandby(kind, slot: slot) { try await body(primary, $0, $1) }
         }
     }
 }

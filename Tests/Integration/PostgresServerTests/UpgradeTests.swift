@@ -13,7 +13,7 @@ import Testing
 /// Numbers such as `from` are schema versions. A guard is an open transaction that has called `dlock.guard`
 /// (`begin(under:)`), which keeps the lock from the next holder. The doctor is `dlock doctor`.
 @Suite struct UpgradeTests {
-    @Test(arguments: PostgresKind.forSlowTests, [1, 3, 4, 5])
+    @Test(arguments: PostgresKind.forSlowTests, [1, 3, 4, 5, 7])
     func `Concurrent upgrades by an administrator give what the owner would install`(_ kind: PostgresKind, from: Int)
         async throws
     {
@@ -57,7 +57,7 @@ import Testing
         }
     }
 
-    @Test(arguments: PostgresKind.forSlowTests, [1, 3, 4, 5])
+    @Test(arguments: PostgresKind.forSlowTests, [1, 3, 4, 5, 7])
     func `A holder, its open guard and its waiters last through an upgrade`(_ kind: PostgresKind, from: Int)
         async throws
     {
@@ -84,7 +84,7 @@ import Testing
         }
     }
 
-    @Test(arguments: [1, 3, 4, 5])
+    @Test(arguments: [1, 3, 4, 5, 7])
     func `A guarded counter loses no update during an upgrade through a pooler`(from: Int) async throws {
         let schema = try await TestSchema.old(version: from)
         func waitForCommits() async throws {

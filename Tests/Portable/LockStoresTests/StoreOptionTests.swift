@@ -129,7 +129,9 @@ private struct OptionCase: Sendable, CustomTestStringConvertible {
         let pair = "\(option.name)=\(option.example)"
         let store = try StoreRegistry.standard.store(at: test.url(pair), environment: Self.environment)
         // Once set, these also limit a slow DNS lookup, or the pause of a new server. So even their usual values count.
-        let isAlwaysPassedOn = ["timeout", "connect-timeout", "restart-grace"].contains(option.name)
+        let isAlwaysPassedOn =
+            ["timeout", "connect-timeout"].contains(option.name)
+            || option.name == "restart-grace" && test.kind.name == "Redis"
         #expect(
             store.url.replacing("%3D", with: "=").contains(pair)
                 == (option.example != option.usual || isAlwaysPassedOn),

@@ -10,7 +10,8 @@ LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
 BEGIN
     IF TG_OP = 'TRUNCATE' THEN
         PERFORM dlock.restore_meta();
-        UPDATE dlock.meta SET truncated = dlock.now() WHERE one;
+        UPDATE dlock.meta SET truncated = dlock.now(), life = dlock.life(), lost = dlock.now(), cause = 'truncation',
+                              grace = 0 WHERE one;
     ELSE
         UPDATE dlock.meta SET swept_token = greatest(swept_token, NEW.swept_token) WHERE one;
         IF NOT FOUND THEN RETURN NEW; END IF;
@@ -25,3 +26,5 @@ ALTER TABLE dlock.meta ENABLE ALWAYS TRIGGER copied;
 
 PERFORM dlock.restore_meta();
 UPDATE dlock.meta SET version = @version WHERE one;
+-- Neither a first use nor an upgrade has lost a lock. Only a client can tell that it follows a drop or a restore.
+IF installed < 8 THEN UPDATE dlock.meta SET life = dlock.life(), created = dlock.now() WHERE one; END IF;

@@ -19,10 +19,12 @@ RETURN CASE WHEN expires <= r.now THEN false
 CREATE OR REPLACE FUNCTION dlock.admits(q dlock.queue, mode bigint) RETURNS boolean LANGUAGE sql IMMUTABLE
 RETURN q.holders = 0 OR (q.mode = mode AND (mode = -1 OR q.holders < mode));
 
--- When the first waiter has to check, since no message will come: nothing announces an expiry, or a guard's end.
+-- When the first waiter has to check, since no message will come: nothing announces an expiry, a guard's end, or the
+-- end of a restart grace.
 CREATE OR REPLACE FUNCTION dlock.next_check(r dlock.request, q dlock.queue, mode bigint) RETURNS bigint
 LANGUAGE sql IMMUTABLE
-RETURN CASE WHEN q.pinned IS NOT NULL THEN r.now + least(greatest((r.now - q.pinned) / 4, 5000), 250000)
+RETURN CASE WHEN r.paused_until IS NOT NULL THEN r.paused_until
+            WHEN q.pinned IS NOT NULL THEN r.now + least(greatest((r.now - q.pinned) / 4, 5000), 250000)
             WHEN mode = q.mode THEN q.first_end
             ELSE coalesce(q.last_end, r.now) END;
 
@@ -337,7 +339,7 @@ BEGIN
             END IF;
             DELETE FROM dlock.claims WHERE owner = w.owner;
             moved := true;
-        ELSIF dlock.admits(q, w.mode) AND grants < 256 THEN
+        ELSIF dlock.admits(q, w.mode) AND grants < 256 AND r.paused_until IS NULL THEN
             ends := r.now + w.ttl;
             -- Another client that polls may have crashed unnoticed. It gets its full lease when it asks again.
             IF w.presence IS NULL AND w.client IS DISTINCT FROM r.client THEN ends := w.expires; END IF;
@@ -345,8 +347,9 @@ BEGIN
             grants := grants + 1;
             UPDATE dlock.claims SET held = true, rank = q.token, expires = ends, since = r.now WHERE ctid = w.ctid;
             -- Stored mail can be read even if the standby never confirmed this commit. So its reader has to ask.
+            -- So does a waiter whose own restart grace may last.
             q.mail := q.mail || dlock.tell(r, w.client, w.presence,
-                CASE WHEN w.presence IS NULL THEN concat('first ', w.owner)
+                CASE WHEN w.presence IS NULL OR r.others_pause THEN concat('first ', w.owner)
                      ELSE concat_ws(' ', 'granted', w.owner, q.token, w.nonce) END);
             -- The next waiter cannot join, and its heartbeat comes before this lease ends. So it need not be read.
             EXIT WHEN w.mode = 0 AND ends - r.now > 5000000;

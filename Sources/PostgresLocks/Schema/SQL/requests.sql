@@ -1,7 +1,7 @@
 -- REQUESTS THAT WRITE. Each names its owner, so a retry changes nothing more.
 -- `(...) IS TRUE` keeps the planner on the index of owners.
 
--- An acquire whose claim the server has, or once had.
+-- An acquire whose claim the server has, or once had. In the caller's restart grace, a grant waits for it unannounced.
 CREATE OR REPLACE FUNCTION dlock.acquire_again(r dlock.request, q dlock.queue) RETURNS dlock.outcome
 LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
@@ -9,7 +9,8 @@ DECLARE
 BEGIN
     q := dlock.serve(r, dlock.confirm(r, q), false);
     SELECT held, rank, expires INTO c FROM dlock.claims WHERE owner = r.owner;
-    RETURN dlock.save(r, q, CASE WHEN c.held AND c.expires > r.now THEN concat('granted ', c.rank)
+    RETURN dlock.save(r, q, CASE
+        WHEN c.held AND c.expires > r.now AND r.paused_until IS NULL THEN concat('granted ', c.rank)
         WHEN r.wait THEN concat_ws(' ', 'queued', c.rank, dlock.next_check(r, q, r.mode) - r.now,
                                    dlock.contention(r, q, c.rank))
         ELSE 'busy ' || dlock.contention(r, q, c.rank) END);
@@ -27,15 +28,15 @@ BEGIN
     IF q.mode = 0 AND q.first_end > r.now AND r.wait AND r.place IS NULL THEN
         holders := dlock.describe(q.holder, r.now, false);
     ELSE
-        IF q.holders > 0 OR q.waiting THEN
+        IF q.holders > 0 OR q.waiting OR r.paused_until IS NOT NULL THEN
             IF dlock.is_outdated(q, r.now) THEN q := dlock.expire(r, q); END IF;
             PERFORM FROM dlock.claims WHERE owner = r.owner;
-            IF FOUND OR r.place IS NOT NULL AND (q.holders > 0 OR q.waiting) THEN
+            IF FOUND OR r.place IS NOT NULL AND (q.holders > 0 OR q.waiting OR r.paused_until IS NOT NULL) THEN
                 RETURN dlock.acquire_again(r, q);
             END IF;
             IF q.waiting THEN q := dlock.serve(r, q, false); END IF;
         END IF;
-        IF NOT q.waiting AND dlock.admits(q, r.mode) THEN
+        IF NOT q.waiting AND dlock.admits(q, r.mode) AND r.paused_until IS NULL THEN
             q := dlock.admit(q, r.mode, r.now, r.now + r.ms * 1000);
             INSERT INTO dlock.claims (owner, name, held, rank, mode, ttl, expires, since, alone, deferred,
                                       client, presence, nonce, host, pid, label, asked)
@@ -172,7 +173,7 @@ BEGIN
     END IF;
     answer := concat('places ', dlock.next_check(r, q, q.mode) - r.now);
     FOREACH w.owner IN ARRAY owners LOOP
-        SELECT answer || CASE WHEN held AND expires > r.now THEN concat(' =', rank)
+        SELECT answer || CASE WHEN held AND expires > r.now AND r.paused_until IS NULL THEN concat(' =', rank)
                               ELSE concat(' ', width_bucket(rank - 1, places)) END
           INTO answer FROM dlock.claims WHERE owner = w.owner;
     END LOOP;
@@ -295,7 +296,9 @@ BEGIN
     END IF;
 
     q := dlock.serve(r, dlock.load(r), false);
-    IF q.holders > 1 OR q.waiting THEN RETURN dlock.save(r, q, 'refused'); END IF;
+    IF q.holders > 1 OR q.waiting OR r.paused_until IS NOT NULL THEN
+        RETURN dlock.save(r, q, 'refused');
+    END IF;
     q.holders := 0;
     q := dlock.admit(q, 0, r.now, c.expires);
     UPDATE dlock.claims SET mode = 0, rank = q.token WHERE owner = r.owner;

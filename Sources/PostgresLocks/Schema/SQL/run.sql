@@ -70,6 +70,8 @@ BEGIN
         IF NOT FOUND THEN o.answer := 'refused'; END IF;
     WHEN 'connections' THEN
         o.answer := CASE WHEN dlock.is_shared(r.client) THEN 'refused' ELSE dlock.connections() END;
+    WHEN 'standbys' THEN
+        o.answer := dlock.standby_behind(r.place);
     WHEN 'sweep' THEN
         PERFORM dlock.sweep();
     ELSE
@@ -91,6 +93,8 @@ DECLARE
     size int := jsonb_array_length(requests);
     batch dlock.request[];
     served int;
+    common dlock.request;  -- what all requests of the batch share
+    has_standbys boolean;
     r dlock.request;
     o dlock.outcome;
     total dlock.outcome;
@@ -108,10 +112,15 @@ BEGIN
     PERFORM FROM dlock.clients WHERE client = caller AND epoch > caller_epoch;
     IF FOUND THEN RAISE 'dlock: the client has replaced this connection' USING ERRCODE = 'DL003'; END IF;
 
-    r.mode := 0;
-    r.client := caller;
-    r.presence := presence;
-    FOR i IN 1 .. size LOOP batch[i] := dlock.parse(r, requests -> (i - 1)); END LOOP;
+    common.mode := 0;
+    common.client := caller;
+    common.presence := presence;
+    common.grace := requests -> 0 ->> 'grace';
+    common.knew := requests -> 0 ->> 'knew';
+    common.now := dlock.now();
+    -- Before the locks of names, since it may wait for the row of meta.
+    common := dlock.check_mark(common);
+    FOR i IN 1 .. size LOOP batch[i] := dlock.parse(common, requests -> (i - 1)); END LOOP;
     IF size > 1 THEN
         -- In one order for all, so that batches never deadlock.
         PERFORM pg_advisory_xact_lock(1684827953, key)
@@ -120,7 +129,7 @@ BEGIN
         ignored := pg_advisory_xact_lock(1684827953, dlock.hash(batch[1].name));
     END IF;
 
-    IF size >= 8 THEN
+    IF size >= 8 AND common.paused_until IS NULL THEN
         FOR served, message IN SELECT * FROM dlock.acquire_free(batch, dlock.now()) LOOP
             lines[served] := message;
             total.durable := true;
@@ -153,6 +162,7 @@ BEGIN
         lines[i] := o.answer;
         IF r.op IN ('status', 'watch') THEN status_bytes := status_bytes + octet_length(o.answer); END IF;
         IF o.durable THEN total.durable := true; END IF;
+        IF r.keep AND has_standbys IS NULL THEN has_standbys := EXISTS (SELECT FROM dlock.standbys()); END IF;
         IF o.created THEN litter := litter + 8; END IF;
         CONTINUE WHEN o.mail IS NULL;
         FOREACH message IN ARRAY o.mail LOOP
@@ -164,6 +174,10 @@ BEGIN
             END IF;
         END LOOP;
     END LOOP;
+    IF common.grace IS NOT NULL THEN
+        lines := concat_ws(' ', 'server', common.lost, common.cause, coalesce(common.paused_until - common.now, 0),
+                           CASE WHEN has_standbys THEN 'standbys' END) || lines;
+    END IF;
     total.answer := array_to_string(lines, E'\n', '');
 
     -- About two visits for each new name, and one expired row of each table for each request: so the sweep keeps up.

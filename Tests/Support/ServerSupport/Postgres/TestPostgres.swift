@@ -16,6 +16,8 @@ final class TestPostgres: TestServer {
         var disk: SmallDisk?
         /// The port of the primary, for a standby.
         var primary: Int?
+        /// The replication slot that a standby creates and uses.
+        var slot: String?
     }
 
     let process: ServerProcess
@@ -36,11 +38,15 @@ final class TestPostgres: TestServer {
             let source = [
                 "--host=127.0.0.1", "--port=\(primary)", "--username=admin", "--checkpoint=fast", "--no-sync",
             ]
-            try ChildProgram.run(["\(installation.programs)/pg_basebackup", "-R", "-D", data] + source)
+            let slot = options.slot.map { ["--create-slot", "--slot=\($0)"] } ?? []
+            try ChildProgram.run([program("pg_basebackup"), "-R", "-D", data] + source + slot)
         } else {
             try ChildProgram.run(["cp", "-a", "\(installation.template)/.", data])
         }
     }
+
+    /// The path of one of the server's tools.
+    func program(_ name: String) -> String { "\(installation.programs)/\(name)" }
 
     private func configure() throws {
         let data = process.dataFolder
@@ -88,6 +94,20 @@ final class TestPostgres: TestServer {
     {
         let server = try await start(kind.installation(), options)
         try await withCleanup(server.crash) { try await body(server) }
+    }
+
+    /// Runs a standby of this server as long as the body runs. The proxy is the network between them.
+    func withStandby(
+        _ kind: PostgresKind = .system,
+        slot: String? = nil,
+        _ body: (TestPostgres, StreamProxy) async throws -> Void
+    ) async throws {
+        let link = try StreamProxy(to: port)
+        defer { link.end() }
+        try await TestPostgres.with(kind, .init(primary: link.port, slot: slot)) { standby in
+            try await schema.waitFor(["streaming"], from: "SELECT state FROM pg_stat_replication")
+            try await body(standby, link)
+        }
     }
 
     private static let common = Mutex<[PostgresKind: Task<TestPostgres, any Error>]>([:])

@@ -10,6 +10,11 @@ import Testing
 struct TestSchema: Sendable {
     let server: TestPostgres
     let name: String
+    /// The options of all its URLs.
+    var usualOptions: [String] = []
+
+    /// For tests of failovers and restores that are not about the pause after them.
+    var withoutGrace: TestSchema { TestSchema(server: server, name: name, usualOptions: ["restart-grace=off"]) }
 
     static func new(_ kind: PostgresKind = .system) async throws -> TestSchema {
         try await TestPostgres.shared(kind).newSchema()
@@ -17,7 +22,7 @@ struct TestSchema: Sendable {
 
     /// Without TLS, which a proxy cannot read.
     func url(as user: String = "app", at address: String? = nil, _ options: String...) -> String {
-        let query = (["sslmode=disable", "lock-schema=\(name)"] + options).joined(separator: "&")
+        let query = (["sslmode=disable", "lock-schema=\(name)"] + usualOptions + options).joined(separator: "&")
         return "postgres://\(user):\(PostgresKind.password)@\(address ?? server.address)/shop?\(query)"
     }
 

@@ -79,6 +79,13 @@ package final class FaultProxy<Wire: ProxiedProtocol>: Sendable {
         }
     }
 
+    /// The same for the present connections only, as when a gateway has forgotten them.
+    package func stallPresentConnections() {
+        state.withLock { state in
+            for connection in state.connections.values { connection.stall(Set(Direction.allCases)) }
+        }
+    }
+
     /// Ends ``stall(_:)``: everything that was held back is delivered.
     package func flow() {
         state.withLock { state in

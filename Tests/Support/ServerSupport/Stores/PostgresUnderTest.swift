@@ -12,10 +12,12 @@ struct PostgresUnderTest: ServerUnderTest {
     typealias Wire = ProxiedPostgres
 
     let schema: TestSchema
+    /// Such a server may return without its data, and `RestartGraceTests` has the pause after that.
+    var hasOwnServer = false
 
     static func with(_ needs: ServerNeeds, _ body: (Self) async throws -> Void) async throws {
         nonisolated(nonsending) func run(on server: TestPostgres) async throws {
-            let target = Self(schema: server.newSchema())
+            let target = Self(schema: server.newSchema(), hasOwnServer: !needs.mayBeShared)
             if needs.hasLogin {
                 try await target.schema.sql("CREATE USER \(target.schema.name) PASSWORD 'first' IN ROLE app")
             }
@@ -36,7 +38,7 @@ struct PostgresUnderTest: ServerUnderTest {
         // A proxy cannot read TLS.
         let own: KeyValuePairs = [
             "lock-schema": schema.name, "sslmode": client.tls == nil ? "disable" : "verify-full",
-            "connect-timeout": client.requestTimeout?.writtenText,
+            "connect-timeout": client.requestTimeout?.writtenText, "restart-grace": hasOwnServer ? "off" : nil,
         ]
         let query = ClientOptions.query(own, client.timeouts, client.credentials)
         return "postgres://\(user)@\(hosts(for: client))/shop\(query)"
