@@ -7,6 +7,7 @@ import Testing
 /// All kinds of locks go through one outage together. `OutageOrderTests` has the cases that depend on a pause.
 @Suite(.timeLimit(.minutes(30))) struct LockKindOutageTests {
     private static let usual = ClientOptions(lease: KindLine.defaultLease, requestTimeout: .seconds(20))
+    private static let offerTime = Duration.seconds(3)
     private static let shortLease = Duration.seconds(15)
     private static let short = ClientOptions(lease: shortLease, requestTimeout: .seconds(20))
 
@@ -55,6 +56,22 @@ import Testing
         return line.served
     }
 
+    /// Finishes a line, and expects one of these orders. On Kubernetes an offer expires if its waiter's write is slow,
+    /// and that waiter is passed. So turns that take as long as an offer promise only that each waiter is served.
+    private func expectTurns(
+        of line: KindLine,
+        after holders: [KindLine.Occupant],
+        toBe orders: [[Int]],
+        on store: TestedStore,
+        _ scene: any Scene
+    ) async throws {
+        try await waitForWaiters(in: [line], scene)
+        let start = ContinuousClock.now
+        let order = try await finish(line, after: holders)
+        let mayHavePassed = store == .kubernetes && start.duration(to: .now) >= Self.offerTime
+        #expect(orders.contains(order) || mayHavePassed && order.sorted() == [1, 2, 3], "\(line.kind): \(order)")
+    }
+
     private func waitForLosses(of holders: [KindLine.Occupant], in lines: [KindLine]) async throws {
         for (line, holder) in zip(lines, holders) {
             try await waitUntil("the loss of \(line.kind)") { holder.knowsOfLoss }
@@ -86,7 +103,7 @@ import Testing
 
             try await waitForWaiters(in: lines, scene)
             #expect((holders + companions).compactMap { $0.lease?.loss } == [])
-            for line in lines { #expect(try await finish(line, after: holders) == [1, 2, 3], "\(line.kind)") }
+            for line in lines { try await expectTurns(of: line, after: holders, toBe: [[1, 2, 3]], on: store, scene) }
             for companion in companions { companion.release() }
         }
     }
@@ -135,8 +152,7 @@ import Testing
             for line in lines {
                 // The queue of a pool may have passed to the second waiter, which has seen no outage.
                 let orders = line.kind == .pool ? [[1, 2, 3], [2, 1, 3]] : [[1, 2, 3]]
-                let order = try await finish(line, after: holders)
-                #expect(orders.contains(order), "\(line.kind)")
+                try await expectTurns(of: line, after: holders, toBe: orders, on: store, scene)
             }
         }
     }
@@ -148,8 +164,7 @@ import Testing
             let holders = try await hold([line], by: scene.other)
             try await queue([scene.service, scene.other, scene.other], in: [line], scene)
             #expect(try await scene.other.forceRelease("\(line.kind.name):pool").count == 1)
-            try await waitForWaiters(in: [line], scene)
-            #expect(try await finish(line, after: holders) == [2, 3, 1])
+            try await expectTurns(of: line, after: holders, toBe: [[2, 3, 1]], on: store, scene)
         }
     }
 }
