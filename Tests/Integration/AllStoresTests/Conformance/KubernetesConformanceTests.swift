@@ -28,7 +28,10 @@ import Testing
             (fixture.observation, fixture.rounds, fixture.network) = (.milliseconds(200), sized(5, soak: 50), network)
             // `Date` has whole seconds.
             if check.name == "notes.time" { fixture.observation = .milliseconds(1_100) }
-            try await check.run(on: fixture).cancelTestIfSkipped()
+            guard check.name == "deadlines.past" else { return try await check.run(on: fixture).cancelTestIfSkipped() }
+            // The client allows this answer half a second, however often the check retries. A slow spell of the API
+            // server can outlast all those retries.
+            try await waitForSuccess(of: "an answer in time") { try await check.run(on: fixture).cancelTestIfSkipped() }
         }
     }
 }
