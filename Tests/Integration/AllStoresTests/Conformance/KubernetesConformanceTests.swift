@@ -31,7 +31,14 @@ import Testing
             guard check.name == "deadlines.past" else { return try await check.run(on: fixture).cancelTestIfSkipped() }
             // The client allows this answer half a second, however often the check retries. A slow spell of the API
             // server can outlast all those retries.
-            try await waitForSuccess(of: "an answer in time") { try await check.run(on: fixture).cancelTestIfSkipped() }
+            try await waitUntil("an answer in time") {
+                do {
+                    try await check.run(on: fixture).cancelTestIfSkipped()
+                    return true
+                } catch let failure as ConformanceFailure where failure.seen.hasPrefix("the error timed out after") {
+                    return false
+                }
+            }
         }
     }
 }
