@@ -5,7 +5,7 @@ extension CommandRunner {
     /// A start by cron is early by a moment at most, and must not cause mail. So only a longer wait is explained.
     var jobWaitOptions: OnceMarker.WaitOptions {
         var options = OnceMarker.WaitOptions()
-        options.waitsForEnd = invocation.waitForEnd
+        options.waitsForEnd = invocation.job.waitForEnd
         options.onPeriodWait = { [name, quiet = request.quiet] time in
             guard !quiet, time > CommandRequester.silentWait else { return }
             Console.error("waiting \(time.ageText) for the next period of \"\(name)\" to begin")
@@ -34,7 +34,7 @@ extension CommandRunner {
     /// - Throws: `OnceMarkError` if the command may run again.
     func mark(_ end: CommandEnd, of due: OnceMarker.DueRun?, _ held: HeldLocks) async throws {
         guard let marker, let due, let lease = held.main else { return }
-        if invocation.atLeastOnce, end.wasAskedToYield {
+        if invocation.job.atLeastOnce, end.wasAskedToYield {
             if !request.quiet { Console.error("\"\(name)\" is not marked as done: the command was asked to yield") }
             return
         }
@@ -62,6 +62,6 @@ extension CommandRunner {
         }
         let report = OnceReport(name: name, run: run)
         if !request.quiet { Console.error(report.text) }
-        return report.exitCode(waitsForEnd: invocation.waitForEnd, alreadyDone: invocation.alreadyDoneExitCode ?? 0)
+        return report.exitCode(waitsForEnd: invocation.job.waitForEnd, alreadyDone: invocation.job.alreadyDoneExitCode ?? 0)
     }
 }

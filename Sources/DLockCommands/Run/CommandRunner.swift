@@ -51,8 +51,8 @@ struct CommandRunner {
         passwordVariables = try request.passwordVariables
         candidacy = invocation.verb == .lead ? Candidacy(for: request.name, .inherited) : nil
         let lock = requester.service.lock(request.name)
-        marker = try invocation.onceSchedule.map { schedule in
-            try OnceMarker(lock, schedule, invocation.atLeastOnce ? .atLeastOnce : .atMostOnce, repeats: request.rerun)
+        marker = try invocation.job.schedule.map { schedule in
+            try OnceMarker(lock, schedule, invocation.job.atLeastOnce ? .atLeastOnce : .atMostOnce, repeats: request.rerun)
         }
     }
 

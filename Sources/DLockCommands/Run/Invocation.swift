@@ -9,13 +9,7 @@ struct Invocation: Sendable {
     var leases: [DetachedLease] = []
     var yieldSignal: SignalArgument?
     var isReplaceable = false
-    var oncePer: Duration?
-    var onceEach: CalendarPeriod?
-    var zone: String?
-    var slot: String?
-    var atLeastOnce = false
-    var alreadyDoneExitCode: Int32?
-    var waitForEnd = false
+    var job = JobArguments()
     var record = false
     /// A line for the shell instead of words, as ``ForeignText``.
     var shellLine: String?
@@ -41,13 +35,13 @@ struct Invocation: Sendable {
             throw ValidationError("--hold-at-least is longer than --hold-at-most")
         }
         try checkReplaceable()
-        try checkOnce()
+        try job.check(request)
     }
 
     /// Warns of likely mistakes in the command line.
     func warn() throws {
         // Also with --quiet: each later run is skipped with exit code 0, and nothing else would show that.
-        if let slot, Placeholder.occurs(in: slot) {
+        if let slot = job.slot, Placeholder.occurs(in: slot) {
             Console.error(
                 """
                 warning: the slot \(slot.debugDescription) has a placeholder that no shell has expanded, so it never \
@@ -56,7 +50,7 @@ struct Invocation: Sendable {
             )
         }
         // Also with --quiet: the line end of a file would make another slot, and repeat its run.
-        if let slot { NameArgument.warn(of: [slot]) }
+        if let slot = job.slot { NameArgument.warn(of: [slot]) }
         warnOfMissingWord()
         guard !request.quiet else { return }
         limits.warn()
@@ -64,10 +58,10 @@ struct Invocation: Sendable {
         if isNameMeantAsLockFile, !isNameMeantAsShell {
             request.warnOfLockFile(advice: "dlock \(verb.rawValue) NAME -- flock FILE COMMAND")
         }
-        if alreadyDoneExitCode != nil, !runsOnce {
+        if job.alreadyDoneExitCode != nil, !job.isGiven {
             Console.error("warning: --already-done-exit-code has no effect without --once-each, --once-per or --slot")
         }
-        if runsOnce || request.sequence.number != nil {
+        if job.isGiven || request.sequence.number != nil {
             try request.warnOfDefaultStore()
         }
         ShownLease.warnOfHalves(in: leases)
@@ -91,23 +85,6 @@ struct Invocation: Sendable {
         swallowed?.warn()
     }
 
-    /// The slots in which the command runs once; `nil` if it runs each time.
-    var onceSchedule: OnceSchedule? {
-        get throws(LockError) {
-            if let slot { return try OnceSchedule(named: slot) }
-            if let onceEach { return try OnceSchedule(each: onceEach, zone: zone ?? "UTC") }
-            return if let oncePer { try OnceSchedule(every: oncePer) } else { nil }
-        }
-    }
-
-    /// The options that were given of those that make the command run once.
-    private var onceOptions: [String] {
-        [oncePer.map { _ in "--once-per" }, onceEach.map { _ in "--once-each" }, slot.map { _ in "--slot" }]
-            .compactMap(\.self)
-    }
-
-    private var runsOnce: Bool { oncePer != nil || onceEach != nil || slot != nil }
-
     private func checkReplaceable() throws {
         guard isReplaceable else { return }
         if yieldSignal != nil { throw ValidationError("--replaceable and --yield-signal contradict each other") }
@@ -119,49 +96,10 @@ struct Invocation: Sendable {
                 "--replaceable cannot be combined with --permits: one waiter would end all holders; use --one-of"
             )
         }
-        if let option = onceOptions.first {
+        if let option = job.scheduleOptions.first {
             throw ValidationError(
                 "--replaceable cannot be combined with \(option): a waiter could end the command, and then be skipped"
             )
-        }
-    }
-
-    private func checkOnce() throws {
-        guard onceOptions.count <= 1 else {
-            throw ValidationError("\(onceOptions.prefix(2).joined(separator: " and ")) contradict each other")
-        }
-        guard zone == nil || onceEach != nil else { throw ValidationError("--zone needs --once-each") }
-        do {
-            if try onceSchedule == nil {
-                let flags = [(atLeastOnce, RunOption.atLeastOnce), (waitForEnd, .waitForEnd)]
-                for (isGiven, flag) in flags where isGiven {
-                    throw ValidationError("--\(flag.name) needs --once-each, --once-per or --slot")
-                }
-                guard !request.rerun || request.sequence.number != nil else {
-                    throw ValidationError("--rerun needs --once-each, --once-per or --slot, or else --sequence")
-                }
-            }
-        } catch let error as LockError {
-            throw ValidationError(error.description)
-        }
-        guard !(waitForEnd && request.noWait) else {
-            throw ValidationError("--wait-for-end and --no-wait contradict each other")
-        }
-        guard !(waitForEnd && request.rerun) else {
-            throw ValidationError("--wait-for-end and --rerun contradict each other")
-        }
-        guard (0...255).contains(alreadyDoneExitCode ?? 0) else {
-            throw ValidationError("--already-done-exit-code must be between 0 and 255")
-        }
-        guard let option = onceOptions.first else { return }
-        guard request.isExclusive else {
-            throw ValidationError("\(option) needs an exclusive lock: remove --shared or --permits")
-        }
-        guard request.sequence.number == nil else {
-            throw ValidationError("--sequence cannot be combined with \(option)")
-        }
-        guard !request.pool.isGiven else {
-            throw ValidationError("--one-of cannot be combined with \(option); use a second dlock run for that")
         }
     }
 }

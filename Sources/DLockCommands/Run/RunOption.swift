@@ -61,39 +61,39 @@ extension RunOption {
         guard let period = CalendarPeriod(rawValue: text.withoutUnseenEnds) else {
             throw ValidationError("it is hour, day, week or month; --once-per takes a duration")
         }
-        invocation.onceEach = period
+        invocation.job.onceEach = period
     }
     static let zone = RunOption(
         "zone",
         value: "zone",
         help: "The time zone of --once-each, such as Europe/Berlin (default: UTC)."
     ) {
-        $1.zone = $0.withoutUnseenEnds
+        $1.job.zone = $0.withoutUnseenEnds
     }
     static let oncePer = RunOption(
         "once-per",
         value: "duration",
         help:
             "Run only once in each period of this length. Days begin at 00:00 UTC, weeks on Thursday."
-    ) { $1.oncePer = try DurationArgument.read($0) }
+    ) { $1.job.oncePer = try DurationArgument.read($0) }
     static let slot = RunOption(
         "slot",
         value: "text",
         help: "Run only once for this text, such as a version."
-    ) { $1.slot = $0 }
+    ) { $1.job.slot = $0 }
     static let atLeastOnce = RunOption(
         "at-least-once",
         help: "Retry a run that has failed or was interrupted."
-    ) { $1.atLeastOnce = true }
+    ) { $1.job.atLeastOnce = true }
     static let alreadyDoneExitCode = RunOption(
         "already-done-exit-code",
         value: "code",
         help: "The exit code if it has already run. (default: 0)"
-    ) { $1.alreadyDoneExitCode = try number($0) }
+    ) { $1.job.alreadyDoneExitCode = try number($0) }
     static let waitForEnd = RunOption(
         "wait-for-end",
         help: "When running once: wait for a run on another machine, and exit with its code."
-    ) { $1.waitForEnd = true }
+    ) { $1.job.waitForEnd = true }
     static let record = RunOption("record", help: "Record this run for 'dlock history'.") { $1.record = true }
     static let restart = RunOption(
         "restart",

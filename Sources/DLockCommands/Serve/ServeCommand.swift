@@ -67,7 +67,7 @@ struct ServeCommand: AsyncParsableCommand {
         let input = RequestInput(from: owner, pausingWhile: { output.isFull }, receive: session.receive)
         try await input.read(on: loop) {
             // `hello` must be the first event, so warnings are held back until it is sent.
-            output.send(.hello(isDefaultStore: choice.isDefault, lifetime: opened.store.capabilities.lifetime))
+            output.send(.hello(lifetime: opened.store.capabilities.lifetime))
             warnings.beginEvents()
         }
         warnings.endEvents()

@@ -119,9 +119,9 @@ struct ServeJobTests {
     }
 
     @Test func `The first event has the session timeout of a store with sessions`() {
-        let session = ServeEvent.hello(isDefaultStore: false, lifetime: .session(timeout: .milliseconds(39_500)))
+        let session = ServeEvent.hello(lifetime: .session(timeout: .milliseconds(39_500)))
         #expect(session.line.contains(#""session_seconds":40,"#))
-        let expiring = ServeEvent.hello(isDefaultStore: false, lifetime: ServeScene.expiring)
+        let expiring = ServeEvent.hello(lifetime: ServeScene.expiring)
         #expect(!expiring.line.contains("session_seconds"))
     }
 
