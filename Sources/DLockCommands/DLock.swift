@@ -17,8 +17,8 @@ public struct DLock: AsyncParsableCommand {
               dlock run --wait 30s backup -- pg_dump mydb
               dlock status backup
 
-            By default locks are kept in a folder of your user on this machine. To share them between machines, name a server with --store or \
-            DLOCK_STORE, or in the file \(StoreFile.system.path). 'dlock stores' lists the URLs.
+            Plain locks default to 'local', a folder of your user on this machine. Name a store with --store, \
+            DLOCK_STORE or \(StoreFile.system.path); jobs, leaders, sequences and pools need one. 'dlock stores' lists the URLs.
 
             Exit codes ('run' has that of the command, or 128+n if signal n ended it):
               1         'release --force': the lock is not held
@@ -122,7 +122,9 @@ public struct DLock: AsyncParsableCommand {
     @concurrent private static func run(_ arguments: some Collection<ByteString> & Sendable) async throws {
         if let verb = arguments.first.flatMap({ Invocation.Verb(rawValue: $0.text) }) {
             return try await runWithoutParser(verb == .run ? RunCommand.self : LeadCommand.self) {
-                let runner = try CommandRunner(Invocation.read(arguments.dropFirst(), verb), signals: .started())
+                let invocation = try Invocation.read(arguments.dropFirst(), verb)
+                try invocation.checkStore()
+                let runner = try CommandRunner(invocation, signals: .started())
                 return verb == .run ? await runner.run() : await runner.lead()
             }
         }

@@ -10,7 +10,7 @@
         ///
         /// | key | value |
         /// |---|---|
-        /// | `store` | the URL of the store; required, and secret |
+        /// | `store` | the URL of the store, or `local`; required, and secret |
         /// | `password` | for a URL that names none; secret |
         /// | `ttl`, `releaseTimeout`, `cleanupTimeout` | a duration such as `30s`, or a number of seconds |
         /// | `label` | what other clients see of this holder |
@@ -48,7 +48,10 @@
             // No default: servers that fell back to their own folders would not exclude each other.
             guard let url = reader.string(forKey: "store", isSecret: true) else {
                 throw .invalid(
-                    "the configuration names no store for locks; set its key store, for example to redis://db1"
+                    """
+                    the configuration names no store for locks; set its key store to a server, such as redis://db1, or \
+                    to local if only this user on this machine takes part
+                    """
                 )
             }
             let password = reader.text("password", isSecret: true)

@@ -4,7 +4,8 @@ extension LockService {
     /// Makes a service on the store that a URL names; it connects when it is first used.
     ///
     /// - Parameters:
-    ///   - url: A URL, or the path of a folder with a slash in it: see ``StoreRegistry/store(at:environment:)``.
+    ///   - url: A URL, the path of a folder with a slash in it, or `local`: see
+    ///     ``StoreRegistry/store(at:environment:)``.
     ///   - configuration: How the service behaves. The store logs where the service does.
     ///   - registry: The kinds of stores that the URL can name.
     /// - Throws: `LockError.invalid` for an invalid URL.

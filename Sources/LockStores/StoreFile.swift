@@ -4,7 +4,8 @@ import SystemCLibrary
 /// The file that names the default store for all users and services of this machine. Shells, cron, sudo and systemd
 /// units share no environment variable, but all of them can read this file.
 ///
-/// Its one line that is neither empty nor a comment (`# …`) is the URL of a store, or the absolute path of a folder.
+/// Its one line that is neither empty nor a comment (`# …`) is the URL of a store, the absolute path of a folder, or
+/// `local`.
 package struct StoreFile: Sendable {
     /// The path of the file.
     package let path: String

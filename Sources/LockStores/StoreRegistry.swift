@@ -1,7 +1,7 @@
 public import DistributedLocks
 import SystemCLibrary
 
-/// Finds the store that a text names: a URL, or the path of a folder.
+/// Finds the store that a text names: a URL, the path of a folder, or `local`.
 ///
 /// ```swift
 /// let store = try StoreRegistry.standard.store(at: "redis://db1?prefix=app:").open(logger)
@@ -12,6 +12,9 @@ public struct StoreRegistry: Sendable {
 
     /// The stores of this package whose traits are disabled. A URL of one of them is refused with the trait's name.
     package let disabledStores: [StoreTrait]
+
+    /// The word that names the default folder.
+    package static let local = "local"
 
     /// A registry of some kinds of stores.
     public init(_ kinds: [StoreKind]) {
@@ -51,7 +54,8 @@ public struct StoreRegistry: Sendable {
     /// Finds the store that a text names. Nothing is opened.
     ///
     /// - Parameters:
-    ///   - text: A URL, or the path of a folder with a slash in it.
+    ///   - text: A URL, the path of a folder with a slash in it, or `local` for `FileStore.defaultDirectory()`, which
+    ///     only the processes of this user on this machine share.
     ///   - environment: Looks up environment variables, for passwords; the environment of this process if `nil`.
     /// - Returns: The store.
     /// - Throws: `LockError.invalid` with the mistake and a valid form. It never contains a password.
@@ -61,7 +65,8 @@ public struct StoreRegistry: Sendable {
     ) throws(LockError) -> NamedStore {
         let environment = environment ?? processVariable
         let meant = text.withoutUnseenEnds
-        guard !meant.isEmpty else { throw .invalid("the store must not be empty; name a folder, or leave it out") }
+        guard !meant.isEmpty else { throw .invalid("the store must not be empty; name a server, a folder, or local") }
+        if meant == Self.local { return .folder(FileStore.defaultDirectory()) }
         guard !text.utf8.contains(0) else { throw .invalid("the store must not have a zero byte in it") }
         try Self.refuseCommentAndLines(meant)
         if let store = disabledStore(of: meant) { throw store.disabledError }
@@ -89,7 +94,10 @@ public struct StoreRegistry: Sendable {
         let forms = kindsWithHosts.map(\.example).joined(separator: " or ")
         let server = forms.isEmpty ? "" : ", or \(forms) for a server\(passwordAdvice)"
         return .invalid(
-            "the store is neither a URL nor a folder (not shown: it may hold a password); write ./folder for a folder\(server)"
+            """
+            the store is neither a URL nor a folder (not shown: it may hold a password); write ./folder for a folder, \
+            local for the default folder\(server)
+            """
         )
     }
 

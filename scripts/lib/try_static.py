@@ -237,7 +237,7 @@ def try_refusal(root: Root) -> None:
     root.write("etc/nsswitch.conf", "passwd: files remote\ngroup: files remote\n")
     root.expect("the refusal has exit code 64", "dlock run job -- true; echo status=$?", "status=64", user=UNLISTED)
     root.expect("hold refuses", "dlock hold --fd 9 job 9>>$(mktemp); exit", REFUSAL, user=UNLISTED)
-    root.expect("serve refuses", "dlock serve </dev/null", REFUSAL, user=UNLISTED)
+    root.expect("serve refuses", "dlock serve --store local </dev/null", REFUSAL, user=UNLISTED)
     for what, script, text in STORE_CHECKS:
         root.expect(f"a named store needs no user: {what}", script, text, "DLOCK_STORE=/tmp/named", user=UNLISTED)
 

@@ -8,7 +8,7 @@ extension StoreNaming {
     {
         let check = Finding.Check("store", why: "Only processes that use the same store exclude each other.")
         let remedy = "Name one store for all processes, in \(file.path) or in DLOCK_STORE."
-        var problems = warnings(about: choice).map { check.warning($0, remedy: remedy) }
+        var problems = choice.store.warnings.map { check.warning($0, remedy: remedy) }
         if choice.kind?.isWithinProcess == true {
             problems.append(check.warning("the locks are visible only to this process", remedy: remedy))
         }
@@ -28,7 +28,11 @@ extension StoreNaming {
             case .argument: "named by --store"
             case .variable: "named by DLOCK_STORE"
             case .file: "named by \(file.path)"
-            case .none: "none is named, so it is the folder of this user on this machine"
+            case .nowhere:
+                """
+                none is named, so it is the folder of this user on this machine; jobs, leaders, sequences, pools and \
+                the clients need a named store
+                """
             }
         return [check.ok(source)] + problems
     }

@@ -7,7 +7,6 @@ struct HoldArguments: Sendable {
     var limits = HoldLimits()
     var descriptor: Int32 = -1
     var printsEnvironment = false
-    var swallowed: SwallowedOption?
 
     /// Reads and checks the words after `hold`.
     ///
@@ -20,7 +19,6 @@ struct HoldArguments: Sendable {
         }
         do {
             var arguments = try HoldArguments(request: Request(name: LockName(bytes: name.bytes)))
-            arguments.swallowed = line.swallowed
             try line.apply(to: &arguments)
             try arguments.validate()
             return arguments
@@ -36,8 +34,24 @@ struct HoldArguments: Sendable {
         if printsEnvironment, descriptor == 1 {
             throw ValidationError("--print-env would write into the file of --fd 1; use another descriptor")
         }
+        if request.conflictExitCode == 0 {
+            throw ValidationError(
+                "with -E 0 the script would continue without the lock; remove it, and test for exit code 75"
+            )
+        }
+        try request.names.forEach(NameArgument.checkEnds)
         try request.validate()
         try limits.validate()
+        let hasChoice = request.pool.resources.count > request.pool.count ?? 1
+        if hasChoice, !printsEnvironment {
+            throw ValidationError("the script could not know which resource of --one-of it has; add --print-env")
+        }
+    }
+
+    /// Refuses the default store where other users or machines probably take part.
+    func checkStore(for handle: HoldHandle) throws {
+        try request.checkStore()
+        if !handle.isOwnFile { try request.choice.checkIsNamed(for: "a hold on another user's file") }
     }
 }
 

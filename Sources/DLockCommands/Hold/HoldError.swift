@@ -9,6 +9,8 @@ enum HoldError: ExitingError {
         case folder
         /// A device such as `/dev/null`, a pipe or a socket.
         case specialFile
+        /// Only `dlock hold` itself has it, as in `dlock hold --fd 9 NAME 9>>FILE`.
+        case notInScript
     }
 
     case unusable(descriptor: Int32, DescriptorProblem)
@@ -46,6 +48,11 @@ enum HoldError: ExitingError {
             "descriptor \(number) is a folder; \(Self.fileAdvice)"
         case .unusable(let number, .specialFile):
             "descriptor \(number) is a device, pipe or socket; \(Self.fileAdvice)"
+        case .unusable(let number, .notInScript):
+            """
+            only this command has descriptor \(number), so the lock would be released at once; open it in the script \
+            first: exec \(number)>>FILE
+            """
         case .unlockableFile(let number, let errno):
             """
             cannot lock a byte of the file of descriptor \(number): \(String(cString: strerror(errno))); use a local \

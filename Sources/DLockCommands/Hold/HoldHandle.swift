@@ -12,8 +12,6 @@ struct HoldHandle: Sendable {
     struct Script {
         let processID: Int32
         let name: String
-        /// Whether the script has the descriptor, or only `dlock hold` itself has.
-        let hasDescriptor: Bool
         /// Whether a shell with the descriptor seems to be at its prompt. Only a warning may depend on this guess.
         let seemsAtPrompt: Bool
         /// The offset of the hold's locked byte, by which an operator finds the processes that have the descriptor.

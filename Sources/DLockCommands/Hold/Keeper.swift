@@ -32,9 +32,10 @@ struct Keeper {
         self.front = front
         self.signals = signals
         let handle = try HoldHandle(arguments.descriptor)
+        try arguments.checkStore(for: handle)
         prepared = try PreparedHold(handle, random: .system)
         let script = prepared.script
-        try arguments.warn(of: handle, script)
+        arguments.warn(of: script)
         let label = arguments.request.label ?? script.name
         requester = try CommandRequester(arguments.request) { holder in
             holder.processID = script.processID

@@ -29,6 +29,7 @@ struct PreparedHold: Sendable {
         case dlock_hold_obstacle_memory: throw ChildLaunchError.system(errno: ENOMEM)
         default: throw HoldError.unsupportedSystem
         }
+        guard keeper.has_caller else { throw HoldError.unusable(descriptor: descriptor, .notInScript) }
         self.keeper = keeper
 
         // The name stays short enough for a label, even if each byte becomes a replacement character.
@@ -37,7 +38,6 @@ struct PreparedHold: Sendable {
         script = HoldHandle.Script(
             processID: keeper.script,
             name: ByteString(cString: name).text,
-            hasDescriptor: keeper.has_caller,
             seemsAtPrompt: keeper.seems_at_prompt,
             mark: HoldMark(offset: keeper.offset)
         )

@@ -34,6 +34,7 @@ struct AcquireCommand: AsyncParsableCommand {
     func validate() throws {
         try NameArgument.check(kind.also)
         let request = try request
+        try request.names.forEach(NameArgument.checkEnds)
         try request.validate()
         if request.rerun, request.sequence.number == nil { throw ValidationError("--rerun needs --sequence") }
     }
@@ -43,7 +44,7 @@ struct AcquireCommand: AsyncParsableCommand {
         let request = try request
         // This process ends at once, and others would look for it in vain.
         let requester = try CommandRequester(request, detaches: true) { $0.processID = nil }
-        try request.warn()
+        request.warn()
         let service = requester.service
         let (leases, signal) = await signals.interrupting { try await acquire(requester) }
         if let signal {

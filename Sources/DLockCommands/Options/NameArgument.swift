@@ -26,16 +26,14 @@ struct NameArgument: ParsableArguments {
         }
     }
 
-    /// Warns of names that begin or end with an invisible character: `deploy` and `deploy` with a line end are two
-    /// locks.
-    ///
-    /// - Parameter names: The names as the parser has them.
-    static func warn(of names: [String]) {
-        for name in names { warn(ofDecoded: String(decoding: ForeignText.decode(name), as: UTF8.self)) }
+    /// Refuses a name that is to be locked or awaited, if it has a control character at an end. Queries and forced
+    /// releases take any name, since the libraries can lock it.
+    static func checkEnds(of name: LockName) throws {
+        if let mistake = ControlCharacter.mistake(in: name.text, called: "name") { throw ValidationError(mistake) }
     }
 
-    /// The same for the text of one name.
-    static func warn(ofDecoded text: String) {
+    /// Warns of a name that begins or ends with another invisible character, such as a blank.
+    static func warn(of text: String) {
         guard let sign = text.unseenSign else { return }
         Console.error(
             "warning: the name \(text.debugDescription) begins or ends with \(sign), which is a part of the name"

@@ -16,8 +16,8 @@ struct OptionReader<Arguments: Sendable> {
     private(set) var operands: [ByteString] = []
     /// Whether `--` has ended the options.
     private(set) var hasDashes = false
-    /// A value that looks like an option, as in `--label $EMPTY --shared`. The caller warns of it.
-    private(set) var swallowed: SwallowedOption?
+    /// The values that were words of their own, and not written `--option=VALUE`, by the names of their options.
+    private(set) var separateValues: [String: String] = [:]
 
     /// Reads the words after the name of a command.
     ///
@@ -44,10 +44,9 @@ struct OptionReader<Arguments: Sendable> {
                 guard let value = words.popFirst() else {
                     throw ValidationError("missing value for \(Self.text(option))")
                 }
+                try refuseOption(in: value.text, asValueOf: option)
                 given.append((option, ForeignText.encode(value.bytes)))
-                if let other = knownOption(in: value.text) {
-                    swallowed = SwallowedOption(option: other, by: option.name)
-                }
+                separateValues[option.name] = value.text
             }
             while let option = given.last?.option, let next = words.first, isFurtherValue(next, option) {
                 given.append((option, next.text))
@@ -57,13 +56,20 @@ struct OptionReader<Arguments: Sendable> {
         operands = Array(words)
     }
 
-    /// The option in a word like `-n`, `--shared` or `--store=URL`, with its dashes.
-    private func knownOption(in word: String) -> String? {
+    /// Refuses a value like `-n`, `--shared` or `--store=URL`. In `--label $EMPTY --shared` the shell drops the empty
+    /// word, so the label would be "--shared", and the lock exclusive.
+    private func refuseOption(in word: String, asValueOf taker: Option) throws {
         let name = String(word.prefix { $0 != "=" })
         let isKnown = options.contains { option in
             name == "--\(option.name)" || option.letters.contains { word == "-\($0)" }
         }
-        return isKnown ? name : nil
+        guard isKnown else { return }
+        throw ValidationError(
+            """
+            \(name) would be the value of --\(taker.name); is a variable between them empty? If the value is right, \
+            write --\(taker.name)=VALUE
+            """
+        )
     }
 
     /// Stores the values. Throws `ValidationError`, or `LockError` for a bad name.

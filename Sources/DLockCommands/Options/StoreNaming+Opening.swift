@@ -95,30 +95,9 @@ extension StoreNaming {
         throw LockError.invalid("no store is named; name the store of the lease with --store or DLOCK_STORE")
     }
 
-    /// Prints the ``warnings(about:)``.
+    /// Prints the likely mistakes in the store's URL.
     func warn(about choice: StoreChoice, quiet: Bool = false, write: (String) -> Void = Console.error) {
         if quiet { return }
-        for text in warnings(about: choice) { write("warning: \(text)") }
-    }
-
-    /// Likely mistakes, such as an empty `DLOCK_STORE`.
-    func warnings(about choice: StoreChoice) -> [String] {
-        var texts = choice.store.warnings
-        if case .none(let folder) = choice.source, EnvironmentVariable.value(of: "DLOCK_STORE") != nil {
-            texts.append("DLOCK_STORE is empty; the locks are those of this machine, in \(folder)")
-        }
-        return texts
-    }
-
-    /// For work that one machine does for all: says that other machines and users do not take part, unless a store was
-    /// named.
-    func warnOfDefaultStore() throws {
-        guard try choice.isDefault else { return }
-        Console.error(
-            """
-            no store is named, so only processes of this user on this machine take part; for several machines name a server with \
-            --store, DLOCK_STORE or \(StoreFile.system.path)
-            """
-        )
+        for text in choice.store.warnings { write("warning: \(text)") }
     }
 }

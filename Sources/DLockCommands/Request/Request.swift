@@ -63,15 +63,16 @@ struct Request: StoreNaming, Sendable {
         try pool.check(name)
     }
 
+    /// Refuses a sequence or a pool in a store that nobody has named.
+    func checkStore() throws {
+        if sequence.number != nil { try choice.checkIsNamed(for: "a sequence") }
+        if pool.isGiven { try choice.checkIsNamed(for: "a pool") }
+    }
+
     /// Warns of likely mistakes, unless `--quiet` is given.
-    func warn() throws {
+    func warn() {
         if quiet { return }
-        for name in names { NameArgument.warn(ofDecoded: name.text) }
+        for name in names { NameArgument.warn(of: name.text) }
         pool.warn(names: names)
-        if pool.isGiven, try choice.isDefault {
-            Console.error(
-                "no store is named, so this pool is per user; to share it, name a server or a folder with ?group= (see 'dlock stores')"
-            )
-        }
     }
 }

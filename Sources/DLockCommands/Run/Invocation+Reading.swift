@@ -21,9 +21,9 @@ extension Invocation {
         }
         let hasLease = line.given.contains { $0.option.name == RunOption.lease.name }
         do {
-            var invocation = try hasLease ? step(line) : named(line, verb)
-            invocation.swallowed = line.swallowed
+            let invocation = try hasLease ? step(line) : named(line, verb)
             try invocation.validate()
+            try invocation.refuseMistakes(in: line)
             return invocation
         } catch let error as LockError {
             throw ValidationError(error.description)

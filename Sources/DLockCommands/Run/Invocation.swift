@@ -20,7 +20,6 @@ struct Invocation: Sendable {
     var verb = Verb.run
     /// Whether `--` came before the name.
     var nameFollowsDashes = false
-    var swallowed: SwallowedOption?
 
     var name: LockName { request.name }
 
@@ -38,51 +37,27 @@ struct Invocation: Sendable {
         try job.check(request)
     }
 
-    /// Warns of likely mistakes in the command line.
+    /// Refuses work that one machine does for all, if no store is named: each machine would do it.
+    func checkStore() throws {
+        if verb == .lead { try request.choice.checkIsNamed(for: "a leader") }
+        if job.isGiven { try request.choice.checkIsNamed(for: "a job") }
+        try request.checkStore()
+    }
+
+    /// Warns of what may be a mistake, but may also be meant.
     func warn() throws {
-        // Also with --quiet: each later run is skipped with exit code 0, and nothing else would show that.
-        if let slot = job.slot, Placeholder.occurs(in: slot) {
-            Console.error(
-                """
-                warning: the slot \(slot.debugDescription) has a placeholder that no shell has expanded, so it never \
-                changes and the command runs only once; use sh -c 'exec dlock …', or --once-each
-                """
-            )
-        }
-        // Also with --quiet: the line end of a file would make another slot, and repeat its run.
-        if let slot = job.slot { NameArgument.warn(of: [slot]) }
-        warnOfMissingWord()
+        warnOfSlot()
         guard !request.quiet else { return }
+        if isNameMeantAsCommand { Console.error("warning: \(nameMistake)") }
         limits.warn()
-        if verb == .lead { try? request.warnOfDefaultStore() }
-        if isNameMeantAsLockFile, !isNameMeantAsShell {
+        if isNameMeantAsLockFile {
             request.warnOfLockFile(advice: "dlock \(verb.rawValue) NAME -- flock FILE COMMAND")
         }
         if job.alreadyDoneExitCode != nil, !job.isGiven {
             Console.error("warning: --already-done-exit-code has no effect without --once-each, --once-per or --slot")
         }
-        if job.isGiven || request.sequence.number != nil {
-            try request.warnOfDefaultStore()
-        }
         ShownLease.warnOfHalves(in: leases)
-        if leases.isEmpty { try request.warn() }
-    }
-
-    /// Warns of the traces of an empty variable without quotes. The clear ones also count with `--quiet`: the command
-    /// would run under the wrong lock, and nothing else would show that.
-    ///
-    /// The clear traces are an option that has taken another option as its value, and a shell as the lock's name
-    /// (`dlock run -- sh job.sh`). Another program as the name (`dlock run -- ls /tmp`) may be meant.
-    private func warnOfMissingWord() {
-        if isNameMeantAsShell || (!request.quiet && isNameMeantAsCommand) {
-            Console.error(
-                """
-                warning: "\(name)" is taken as the name of the lock; is a variable before it empty? If the name is \
-                right, write dlock \(verb.rawValue) NAME -- COMMAND
-                """
-            )
-        }
-        swallowed?.warn()
+        if leases.isEmpty { request.warn() }
     }
 
     private func checkReplaceable() throws {

@@ -15,10 +15,11 @@ struct ServeCommand: AsyncParsableCommand {
         usage: "dlock serve [<options>]",
         discussion: """
             Example:
-              dlock serve --label worker.py
+              dlock serve --store local --label worker.py
 
             The clients for JavaScript and Python start this command. It reads requests from standard input and writes \
-            events to standard output, one JSON object a line. It opens no port. docs/internals/serve.md has the protocol.
+            events to standard output, one JSON object a line. It opens no port, and needs a named store. \
+            docs/internals/serve.md has the protocol.
 
             It releases its locks and exits when its input closes (Ctrl-D) or its owner dies. It ignores INT, TERM, HUP, \
             QUIT and TSTP.
@@ -52,17 +53,18 @@ struct ServeCommand: AsyncParsableCommand {
     private func serve(to output: EventOutput, _ warnings: ServeWarnings) async throws {
         try SignalSource.checkPreparation()
         let owner = try ServeOwner(processID: owner)
-        let choice = try store.choice
+        let choice = try namedStore()
         try choice.checkIsShared()
         store.warn(about: choice, write: warnings.send)
         let opened = try openStore(choice, for: owner, warnings)
         let loop = opened.store.executor as? any EventLoopAccess
         let events = EventBatcher(on: loop) { output.send($0) }
+        let advice = choice.passwordAdvice
         let session = ServeSession(
             opened.service,
             store: opened.store,
             warn: warnings.sendWithoutBlocking,
-            send: events.send
+            send: { events.send($0.addingToDenial(advice)) }
         )
         let input = RequestInput(from: owner, pausingWhile: { output.isFull }, receive: session.receive)
         try await input.read(on: loop) {
@@ -74,6 +76,17 @@ struct ServeCommand: AsyncParsableCommand {
         await session.close()
         events.flush()
         await output.flush(on: opened.service.clock)
+    }
+
+    /// A program's locks are meant for all of its replicas, so it never gets the default folder unasked.
+    private func namedStore() throws -> StoreChoice {
+        do {
+            let choice = try store.choice
+            try choice.checkIsNamed(for: "a client")
+            return choice
+        } catch let error as UnnamedStoreError {
+            throw LockError.invalid(error.messageForClients)
+        }
     }
 
     private func openStore(_ choice: StoreChoice, for owner: ServeOwner, _ warnings: ServeWarnings) throws

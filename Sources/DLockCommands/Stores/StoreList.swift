@@ -11,7 +11,7 @@ struct StoreList {
     func overview(disabled: [StoreTrait]) -> [String] {
         let choice = """
             The store comes from --store, the variable DLOCK_STORE, or the file /etc/dlock/store, in this order. \
-            The default is a folder of your user on this machine.
+            If none is named, plain locks and queries use 'local'. Jobs, leaders, sequences and pools need a named store.
             """
         var lines = TextWidth.wrap(choice, to: columns)
         for kind in kinds { lines += [""] + forms(of: kind) }

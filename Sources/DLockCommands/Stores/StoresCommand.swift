@@ -20,6 +20,7 @@ struct StoresCommand: AsyncParsableCommand {
               postgres://app@db1:5432/shop
               kubernetes://shop
               /var/lib/dlock
+              local
 
             dlock overwrites a password in --store, but the process list shows it for a moment, and in a wrapper \
             such as sudo. Rather set \
@@ -63,5 +64,7 @@ struct StoresCommand: AsyncParsableCommand {
         return kind
     }
 
-    private static func words(for kind: StoreKind) -> [String] { kind.schemes + [kind.name.lowercased()] }
+    private static func words(for kind: StoreKind) -> [String] {
+        kind.schemes + [kind.name.lowercased()] + (kind.name == StoreKind.file.name ? [StoreRegistry.local] : [])
+    }
 }

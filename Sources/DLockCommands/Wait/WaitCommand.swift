@@ -23,6 +23,10 @@ struct WaitCommand: AsyncParsableCommand {
     @OptionGroup var waiting: WaitOptions
     @OptionGroup var lock: NameArgument
 
+    func validate() throws {
+        try NameArgument.checkEnds(of: lock.lockName)
+    }
+
     func run() async throws {
         try SignalSource.obeyDefaults()
         do {
@@ -38,7 +42,7 @@ struct WaitCommand: AsyncParsableCommand {
     private func wait(for name: LockName) async throws {
         let line = WaitingLine(isEnabled: !waiting.quiet)
         let deadline = waiting.timeout.map(line.clock.now.advanced(by:))
-        if !waiting.quiet { NameArgument.warn(of: [lock.name]) }
+        if !waiting.quiet { NameArgument.warn(of: name.text) }
         let service = try store.openForLooking(quiet: waiting.quiet)
         let limit = service.waitLimit(timeout: waiting.timeout)
         let follower = StatusFollower(service, polls: Self.interval, throttle: Self.interval)

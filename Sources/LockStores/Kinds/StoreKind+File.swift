@@ -7,6 +7,7 @@ extension StoreKind {
         name: "folder",
         schemes: ["file"],
         forms: [
+            Form(StoreRegistry.local, "the default folder, for the processes of your user on this machine"),
             Form("file:///folder, or a path with a slash", "a folder, for the processes of one machine"),
             Form("file:///folder?group=name", "a folder that root has prepared for the members of a Unix group"),
         ],

@@ -24,13 +24,20 @@ extension ServerURL {
             environment: environment
         )
         guard password != nil || user == nil || user == Configuration.userWithoutLogin else {
-            let more = fallback.map { ", or set \($0)" } ?? ""
-            throw .invalid("a user for \(service) needs a password: use password-file or password-env\(more)")
+            throw .invalid("a user for \(service) needs a password: \(Self.passwordAdvice(fallback, environment))")
         }
         guard password == nil || !lacksUser else {
             throw .invalid("a password for \(service) needs a user: \(Configuration.plainScheme)://user@host")
         }
         configuration.credentials = password.map { ServerCredentials(user: user, secret: $0) }
+    }
+
+    private static func passwordAdvice(_ variable: String?, _ environment: ((String) -> String?)?) -> String {
+        let options = "use password-file or password-env"
+        guard let variable else { return options }
+        let environment = environment ?? processVariable
+        return RemovedPassword.advice(for: variable, schemes: Configuration.schemes, environment: environment)
+            ?? "\(options), or set \(variable)"
     }
 
     /// The user and password for a second kind of server, by the options `user`, `password-file` and `password-env`

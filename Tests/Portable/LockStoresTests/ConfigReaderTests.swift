@@ -38,6 +38,11 @@ import TestSupport
             }
         }
 
+        @Test func `The store may be local`() throws {
+            let store = try StoreRegistry.standard.store(reader: environment(["DLOCK_STORE": "local"]))
+            #expect(store.url == NamedStore.folder(FileStore.defaultDirectory()).url)
+        }
+
         @Test func `A configuration file may have numbers, and settings that it omits keep the program's values`()
             throws
         {

@@ -106,6 +106,16 @@ import Testing
         #expect(error?.description.contains("S3cr3t") == false, "\(String(describing: error))")
     }
 
+    @Test func `Inside a dlock that has removed the password variable, the error does not advise it`() {
+        func message(inside store: String) -> String {
+            let held = ["DLOCK_HELD": "1:a:\(PercentCoding.encode(store)) 2:b:memory%3A"]
+            return #expect(throws: LockError.self) { try Self.url("redis://u@a", held) }?.description ?? ""
+        }
+        let removed = message(inside: "rediss://u@a:6379")
+        #expect(removed.contains("an enclosing dlock removes") && !removed.contains("set DLOCK_REDIS_PASSWORD"))
+        #expect(message(inside: "file:///locks").hasSuffix("or set DLOCK_REDIS_PASSWORD"))
+    }
+
     @Test(arguments: ["redis", "zookeeper"])
     func `The password is taken from the usual variable if the URL names none`(_ scheme: String) throws {
         let kind = try #require(StoreRegistry.standard.kind(of: "\(scheme)://a"))

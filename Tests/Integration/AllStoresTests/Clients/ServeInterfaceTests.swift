@@ -58,7 +58,6 @@ import Testing
             lines.formUnion(try await pendingRelease(serve, on: server))
             try await serve.close()
         }
-        lines.formUnion(try await defaultStore())
         lines.formUnion(try await warning())
         try InterfaceList.serveEvents.expect(lines)
     }
@@ -226,14 +225,6 @@ import Testing
         return lines
     }
 
-    /// Sends no request, so that it does not use the store.
-    private func defaultStore() async throws -> Set<String> {
-        let serve = try ServeProcess("", script: #"unset DLOCK_STORE; exec "$DLOCK" serve"#)
-        let lines = try await serve.describe("hello", of: nil, as: "the default store")
-        try await serve.close()
-        return lines
-    }
-
     private func warning() async throws -> Set<String> {
         let url = "redis://127.0.0.1:\(try Descriptors.freePort())?connect-wait=1h"
         let serve = try ServeProcess(url, environment: ["DLOCK_SERVE_WARNINGS": "1"])
@@ -289,7 +280,7 @@ extension ServeProcess {
             return event.event == name && event.id == id
         }
         let line = try #require(found)
-        let values = line.matches(of: /"(protocol|error|reason|pending|default_store|state)":"?(\w+)/).map {
+        let values = line.matches(of: /"(protocol|error|reason|pending|state)":"?(\w+)/).map {
             ".\($0.1) = \($0.2)"
         }
         return Set(try JSONFields.lines(of: [line]).union(values).map { "\(scene), \(name): \($0)" })

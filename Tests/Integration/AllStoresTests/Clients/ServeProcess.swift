@@ -16,7 +16,6 @@ struct ServeProcess: Sendable {
         var reason: String?
         var message: String?
         var urlProblem: String?
-        var defaultStore: Bool?
     }
 
     /// A script whose shell is the owner, and lives until it is killed. The input stays open then.

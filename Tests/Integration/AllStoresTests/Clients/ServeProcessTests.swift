@@ -202,6 +202,19 @@ import Testing
         #expect(events.first?.message == problem + " (from DLOCK_STORE)")
     }
 
+    @Test func `A denial names the enclosing dlock that has removed the password`() async throws {
+        try await TestRedisServer.with(.system, .init(password: "sesame")) { server in
+            let serve = try ServeProcess(
+                server.url,
+                script: #"exec "$DLOCK" run outer -- "$DLOCK" serve"#,
+                environment: ["DLOCK_REDIS_PASSWORD": "sesame"]
+            )
+            let ended = try await serve.answer(to: serve.request(["job"]))
+            #expect(ended.error == "denied" && ended.message?.contains("an enclosing dlock removes") == true)
+            try await serve.close()
+        }
+    }
+
     @Test(arguments: ["redis://", "zookeeper://", "postgres://app@"])
     func `Behind a request that waits for a server, others fail with the cause`(scheme: String) async throws {
         let serve = try ServeProcess("\(scheme)127.0.0.1:\(try Descriptors.freePort())/1?connect-wait=1h")

@@ -10,7 +10,7 @@ import Testing
     {
         try await ClientScene.with(store) { scene in
             let serve = try ServeProcess(scene.url)
-            #expect(try await serve.event("hello", of: nil).defaultStore == nil)
+            try await serve.event("hello", of: nil)
             try await body(serve, scene)
             try await serve.close()
         }

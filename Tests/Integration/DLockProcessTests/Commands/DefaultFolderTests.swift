@@ -3,8 +3,10 @@ import Testing
 
 @testable import ServerSupport
 
-/// Checks which folder `dlock` uses without a named store: `~/.local/state/dlock`, or `/tmp/dlock-UID` without a usable
-/// home. A hardened systemd service may see another home or `/tmp` than the user's shell. The two would then lock in
+/// Checks which folder `dlock` uses for `local`, and without a named store: `~/.local/state/dlock`, or `/tmp/dlock-UID`
+/// without a usable home.
+///
+/// A hardened systemd service may see another home or `/tmp` than the user's shell. The two would then lock in
 /// different folders without excluding each other, so `dlock` must fail.
 ///
 /// Each script runs in a mount namespace of its own, and calls `dlock` as the made-up user 41001. Exit code 77 means
@@ -92,7 +94,7 @@ struct DefaultFolderTests {
 
     @Test(arguments: [(emptyHomes, "ProtectHome="), (ownTmp, "PrivateTmp=")])
     func `A service that would get another folder is refused`(_ change: String, _ setting: String) async throws {
-        for line in [Self.job, "dlock status backup"] {
+        for line in [Self.job, "dlock status backup", "dlock lead --store local backup true"] {
             let refused = try await run(change, Self.service, line)
             #expect(refused.exitCode == 77 && refused.output == "" && refused.errors.contains(setting), "\(refused)")
         }
@@ -103,10 +105,16 @@ struct DefaultFolderTests {
     private static let asRoot = "mount -t tmpfs -o mode=755 none /run; mount -t tmpfs -o mode=755 none /var/lib"
     private static let jobs = """
         jobs() {
-            /tmp/dlock run --quiet --slot june invoices -- echo invoices
-            /tmp/dlock run --quiet --sequence "$1" deploy -- echo "$1"
+            /tmp/dlock run --store local --quiet --slot june invoices -- echo invoices
+            /tmp/dlock run --store local --quiet --sequence "$1" deploy -- echo "$1"
         }
         """
+
+    @Test func `Without a named store, locks are those of local, also inside another dlock`() async throws {
+        let inner = "/tmp/dlock run --permits 2 y -- /tmp/dlock status --inside x"
+        let finished = try await run("dlock run --store local x -- \(inner)")
+        #expect(finished.exitCode == 0 && finished.errors == "", "\(finished)")
+    }
 
     @Test func `Root's jobs and sequences survive a reboot`() async throws {
         let reboot = "mount -t tmpfs -o mode=755 none /run"
@@ -115,7 +123,7 @@ struct DefaultFolderTests {
     }
 
     @Test func `The status and the history show root's notes right after a reboot`() async throws {
-        let job = "/tmp/dlock run --quiet --record --slot june invoices -- true"
+        let job = "/tmp/dlock run --store local --quiet --record --slot june invoices -- true"
         let queries = "/tmp/dlock status invoices; /tmp/dlock history --json invoices"
         let finished = try await run(Self.asRoot, job, "rm -r /run/dlock", queries)
         #expect(finished.output.contains("june") && finished.output.contains("\"token\""), "\(finished)")
@@ -125,7 +133,8 @@ struct DefaultFolderTests {
     func `Where a reboot would forget a job, it is refused before it runs`(_ options: String) async throws {
         let readOnly = "\(Self.asRoot); mount -o remount,ro /var/lib; dlock() { /tmp/dlock \"$@\"; }"
         for change in [readOnly, Self.foreignHome] {
-            let finished = try await run(change, "dlock run x -- echo plain", "dlock run \(options) x -- echo job")
+            let job = "dlock run --store local \(options) x -- echo job"
+            let finished = try await run(change, "dlock run x -- echo plain", job)
             #expect(finished.output == "plain\n" && finished.exitCode != 0, "\(finished)")
             #expect(finished.errors.contains("name a store that lasts"), "\(finished)")
             let doctor = try await run(change, "dlock doctor --json")

@@ -1,4 +1,5 @@
 import Foundation
+import TestSupport
 import Testing
 
 @testable import ServerSupport
@@ -18,41 +19,76 @@ import Testing
 struct HardlyMeantTests {
     private let tool = CommandLineTool()
 
-    /// Names no store. The invalid token offset ends each command with a usage error after its warnings, before it
-    /// opens the default store, which tests must not touch.
-    private static let nowhere = ["DLOCK_STORE": "", "DLOCK_TOKEN_OFFSET": "none"]
+    /// Names no store. If a command is not refused for that, the invalid token offset ends it before it opens the
+    /// default store, which tests must not touch.
+    private static let nowhere = "unset DLOCK_STORE; export DLOCK_TOKEN_OFFSET=none; exec 9>>handle"
 
-    @Test(arguments: [["run", "--once-per", "1d"], ["run", "--slot", "v42"], ["lead"]])
-    func `Without a named store, jobs and elections say that only this machine takes part`(_ verb: [String])
-        async throws
+    private func runWithoutStore(_ line: String) async throws -> Finished {
+        try await tool.shell("cd '\(tool.scratch.path)'; \(Self.nowhere); \(line); exit")
+    }
+
+    @Test(arguments: [
+        ("run -q --once-per 1d x true", "a job"), ("run -q --slot v42 x true", "a job"), ("lead -q x true", "a leader"),
+        ("run -q --sequence 1 x true", "a sequence"), ("run -q --one-of a,b x true", "a pool"),
+        ("hold -q --fd 9 --one-of a x", "a pool"),
+    ])
+    func `Work for several machines needs a named store, also with --quiet`(_ line: String, _ work: String) async throws
     {
-        let (line, says) = (["job", "--", "true"], "only processes of this user on this machine take part")
-        let told = try await tool.run(verb + line, environment: Self.nowhere)
-        // Two parts mean that the hint is printed exactly once.
-        #expect(told.exitCode == 64 && told.errors.components(separatedBy: says).count == 2, "\(told.errors)")
-        let quiet = try await tool.run(verb + ["--quiet"] + line, environment: Self.nowhere)
-        #expect(!quiet.errors.contains(says))
-        let named = try await tool.run(verb + line, environment: ["DLOCK_TOKEN_OFFSET": "none"])
-        #expect(!named.errors.contains(says))
+        let refused = try await runWithoutStore("dlock \(line)")
+        #expect(refused.exitCode == 64 && refused.errors.contains("\(work) needs one"), "\(refused)")
+        #expect(refused.errors.contains("--store redis://db1") && refused.errors.contains("--store local"))
+        let named = try await runWithoutStore("DLOCK_STORE=local dlock \(line)")
+        #expect(named.errors.hasPrefix("dlock: DLOCK_TOKEN_OFFSET is"), "\(named)")
     }
 
-    @Test func `An empty DLOCK_STORE gets a warning, and a plain run gets no hint about other machines`() async throws {
-        let plain = try await tool.run(["run", "job", "--", "true"], environment: Self.nowhere)
-        #expect(
-            plain.errors.hasPrefix("dlock: warning: DLOCK_STORE is empty; the locks are those of this machine, in /")
-        )
-        #expect(!plain.errors.contains("take part"))
+    @Test(arguments: ["run -q x true", "status x", "serve </dev/null 1>&2"])
+    func `An empty DLOCK_STORE is refused`(_ line: String) async throws {
+        let refused = try await runWithoutStore("DLOCK_STORE= dlock \(line)")
+        #expect(refused.exitCode == 64 && refused.errors.contains("DLOCK_STORE is empty"), "\(refused)")
     }
 
-    @Test func `A name or a folder that ends with a line break gets a warning`() async throws {
-        let run = try await tool.run("run", "deploy\r", "--", "echo", "done")
-        #expect(
-            run.output == "done\n"
-                && run.errors.hasPrefix("dlock: warning: the name \"deploy\\r\" begins or ends with a line break")
-        )
-        #expect(try await tool.run("run", "--quiet", "deploy\r", "--", "true").errors == "")
-        let folder = try await tool.run("run", "--store", tool.store + "/folder\n", "deploy", "--", "true")
-        #expect(folder.errors.contains("there is a line break at the end of"))
+    @Test func `The clients are refused without a store, in their own words`() async throws {
+        let refused = try await runWithoutStore("dlock serve </dev/null")
+        #expect(refused.exitCode == 64 && refused.output.contains(#""error":"invalid""#), "\(refused)")
+        #expect(refused.output.contains(#"Locks(\"local\")"#) && !refused.output.contains("--store"), "\(refused)")
+    }
+
+    @Test func `A dlock inside another store is refused, and its advice works`() async throws {
+        let outer = "dlock run --store '\(tool.store)' x --"
+        let refused = try await tool.shell("unset DLOCK_STORE; \(outer) env DLOCK_TOKEN_OFFSET=none dlock run y true")
+        let advice = #"--store "$DLOCK_HELD_STORE""#
+        #expect(refused.exitCode == 64 && refused.errors.contains(advice), "\(refused)")
+        let named = try await tool.shell("unset DLOCK_STORE; \(outer) sh -c 'dlock status \(advice) --inside x'")
+        #expect(named.exitCode == 0, "\(named)")
+    }
+
+    @Test(arguments: [
+        ["run", "-q", "x\r", "--", "true"], ["lead", "\nx", "true"], ["run", "--also=y\n", "x", "true"],
+        ["run", "-q", "--slot=v1\r", "x", "true"], ["wait", "x\r"], ["acquire", "--ttl", "1m", "x\r"],
+    ])
+    func `A line break at an end of a name or slot is refused`(_ line: [String]) async throws {
+        let refused = try await tool.run(line)
+        #expect(refused.exitCode == 64 && refused.errors.contains("begins or ends with a line break"), "\(refused)")
+    }
+
+    /// The libraries can lock such a name.
+    @Test func `A query and a forced release take a name with a line break`() async throws {
+        #expect(try await tool.run("status", "x\r").exitCode == 0)
+        #expect(try await tool.run("release", "--force", "x\r").exitCode == 1)
+    }
+
+    @Test func `A folder with a line break is refused in --store, and gets a warning in DLOCK_STORE`() async throws {
+        let refused = try await tool.run("run", "--store", tool.store + "\n", "x", "true")
+        #expect(refused.exitCode == 64 && refused.errors.contains("ends with a line break"), "\(refused)")
+        let warned = try await tool.run("run", "x", "true", environment: ["DLOCK_STORE": tool.store + "\n"])
+        #expect(warned.exitCode == 0 && warned.errors.contains("there is a line break at the end of"), "\(warned)")
+    }
+
+    @Test func `A name or a slot that ends with a blank gets a warning`() async throws {
+        for line in [["run", "x ", "true"], ["run", "-q", "--slot=v1 ", "x", "true"]] {
+            let finished = try await tool.run(line)
+            #expect(finished.exitCode == 0 && finished.errors.contains("ends with a blank"), "\(finished)")
+        }
     }
 
     @Test func `A relative folder in a current folder that has been removed is an error`() async throws {
@@ -65,13 +101,9 @@ struct HardlyMeantTests {
     @Test func `The error for a lease without a store points to --store and DLOCK_STORE`() async throws {
         let lease = "lease1:\(String(repeating: "0", count: 32)):5:60000:x:deploy"
         for verb in ["check", "renew", "release"] {
-            let finished = try await tool.start([verb, lease], environment: ["DLOCK_STORE": ""]).finished()
+            let finished = try await runWithoutStore("dlock \(verb) \(lease)")
             #expect(finished.exitCode == 64 && finished.errors.contains("with --store or DLOCK_STORE"))
         }
-    }
-
-    @Test func `A slot with a line end gets a warning, even with --quiet`() async throws {
-        #expect(try await tool.run("run", "-q", "--slot=v1\r", "x", "true").errors.contains("ends with a line break"))
     }
 
     @Test func `--already-done-exit-code gets a warning for a run that is never skipped`() async throws {

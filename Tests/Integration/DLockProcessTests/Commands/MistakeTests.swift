@@ -2,8 +2,8 @@ import Testing
 
 @testable import ServerSupport
 
-/// Checks what `dlock` says about a mistaken command line. A likely mistake must get a hint or warning, a correct line
-/// that only resembles one must get none, and no error may repeat a secret. Exit code 64 is a usage error.
+/// Checks what `dlock` says about a mistaken command line. A likely mistake must be refused or pointed out, a
+/// correct line that only resembles one must pass, and no error may repeat a secret. Exit code 64 is a usage error.
 ///
 /// The usual form is `dlock run [OPTIONS] NAME -- COMMAND`. If the name is missing, the program's name takes its place,
 /// and the wrong command runs under the wrong lock.
@@ -46,16 +46,16 @@ import Testing
             ("--label $EMPTY deploy -- sh -c true", "\"sh\" is taken as the name of the lock"),
             ("--label $EMPTY deploy /bin/sh -c true", "\"/bin/sh\" is taken as the name of the lock"),
             ("$EMPTY -- bash true", "\"bash\" is taken as the name of the lock"),
-            ("--label $EMPTY -q deploy -- true", "-q is taken as the value of --label"),
-            ("--label $EMPTY --ttl=1m deploy -- true", "--ttl is taken as the value of --label"),
+            ("--label $EMPTY -q deploy -- true", "-q would be the value of --label"),
+            ("--label $EMPTY --ttl=1m deploy -- true", "--ttl would be the value of --label"),
         ]
     )
-    func `An empty variable that shifts the words gets a warning, also with --quiet`(
+    func `An empty variable that shifts the words is refused, also with --quiet`(
         _ verb: String,
         _ mistake: (words: String, says: String)
     ) async throws {
         let finished = try await tool.shell("EMPTY=; dlock \(verb) --quiet \(mistake.words)")
-        #expect(finished.exitCode == 0 && finished.errors.contains(mistake.says), "\(finished)")
+        #expect(finished.exitCode == 64 && finished.errors.contains(mistake.says), "\(finished)")
     }
 
     @Test(arguments: ["env true", "env -c true"])
@@ -83,11 +83,14 @@ import Testing
 
     /// `--slot` runs a job once for each value. An unexpanded value never changes, so every run but the first is
     /// skipped.
-    @Test func `A slot that no shell has expanded gets a warning at each run, also with --quiet`() async throws {
-        for output in ["ran\n", ""] {
-            let finished = try await tool.run("run", "--quiet", "--slot", "$(date +%F)", "job", "echo", "ran")
-            #expect(finished.output == output && finished.errors.contains("no shell has expanded"), "\(finished)")
-        }
+    @Test func `A slot that no shell has expanded is refused, unless an equals sign says that it is meant`()
+        async throws
+    {
+        let refused = try await tool.run("run", "--quiet", "--slot", "$(date +%F)", "job", "echo", "ran")
+        #expect(refused.exitCode == 64 && refused.output == "", "\(refused)")
+        #expect(refused.errors.contains("no shell has expanded") && refused.errors.contains("--slot=VALUE"))
+        let meant = try await tool.run("run", "--slot=$(date +%F)", "job", "echo", "ran")
+        #expect(meant.output == "ran\n" && meant.errors.contains("no shell has expanded"), "\(meant)")
     }
 
     @Test func `A relative folder that resembles a connection string is accepted only if it exists`() async throws {

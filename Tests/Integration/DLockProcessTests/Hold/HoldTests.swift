@@ -200,20 +200,24 @@ struct HoldTests {
         try await HoldScene.play(scene)
     }
 
-    @Test func `A hold that would not protect its script gets a warning`() async throws {
+    @Test func `A hold that would not protect its script is refused, and a path as its name gets a warning`()
+        async throws
+    {
         let scene = #"""
-            warns() { bash -c "$2; exit" 2>message; grep -q "warning: .*$1" message; await all_ended; }
-            warns 'does not exclude flock.*&& flock 9' 'exec 9>>handle; dlock hold --fd 9 "$PWD/handle"'
-            warns 'released at once' 'dlock hold --fd 9 x 9>>handle'
-            warns 'continues without the lock' 'exec 9>>handle; dlock hold --fd 9 -n -E 0 x'
+            refuses() { exits 64 bash -c "$2; exit" 2>message; grep -q "$1" message; await all_ended; }
+            refuses 'released at once' 'dlock hold -q --fd 9 x 9>>handle'
+            refuses 'continue without the lock' 'exec 9>>handle; dlock hold -q --fd 9 -n -E 0 x'
+            bash -c 'exec 9>>handle; dlock hold --fd 9 "$PWD/handle"; exit' 2>message
+            grep -q 'warning: .*does not exclude flock.*&& flock 9' message
 
             # The default store of root is in /run, of which this scene has its own.
             mount -t tmpfs none /run
             unset DLOCK_STORE
-            sh -c "$HOLD" 2>message
-            exits 1 grep -q 'another user' message
+            sh -c "$HOLD"
+            await all_ended
             chown 65534 handle
-            warns 'belongs to another user' "$HOLD"
+            refuses "another user's file needs one" "$HOLD"
+            DLOCK_STORE=local sh -c "$HOLD"
             """#
         try await HoldScene.play(scene)
     }

@@ -16,15 +16,17 @@ import Testing
         #expect(throws: ValidationError.self) { try HoldArguments.read(words) }
     }
 
-    /// `count` is the number of warnings. With `-n -E 0` a busy lock exits with 0, so the script would continue without
-    /// it. With a choice of resources and no `--print-env`, the script cannot know which resource it has.
+    /// With `-E 0` a busy lock exits with 0, so the script would continue without it. With a choice of resources and no
+    /// `--print-env`, the script cannot know which resource it has.
     @Test(arguments: [
-        ("-n -E 0", 1), ("-E 0", 0), ("-n -E 3", 0), ("--one-of a,b", 1), ("--one-of a,b --print-env", 0),
-        ("--one-of a", 0), ("--one-of a,b --count 2", 0),
+        ("-n -E 0", true), ("-q -E 0", true), ("-n -E 3", false), ("--one-of a,b", true),
+        ("--one-of a,b --print-env", false), ("--one-of a", false), ("--one-of a,b --count 2", false),
+        ("--label -n", true), ("--label=-n", false), ("--also y\r", true),
     ])
-    func `Options of hold that mislead a script get a warning`(options: String, count: Int) throws {
+    func `Options of hold that would mislead a script are refused`(options: String, isRefused: Bool) {
         let words = "--fd 9 \(options) x".split(separator: " ").map { ByteString(String($0)) }
-        #expect(try HoldArguments.read(words).optionWarnings.count == count)
+        let arguments = try? HoldArguments.read(words)
+        #expect((arguments == nil) == isRefused)
     }
 
     /// The keeper is the background process that holds the lock. A store reads its files again when it reconnects, so a
