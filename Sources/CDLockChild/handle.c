@@ -11,6 +11,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "CDLockHold.h"
 #include "numbers.h"
 
 // Takes, tests and finds the byte-range locks through which the processes of `dlock hold --fd` communicate: the keeper,
@@ -194,4 +195,8 @@ bool dlock_process_has_lock(pid_t pid, int64_t offset) {
     struct lock_search search = {offset, false};
     dlock_each_number(dlock_process_path(pid, "fdinfo").text, search_descriptor, &search);
     return search.has_found;
+}
+
+bool dlock_hold_is_shared_with(pid_t pid, int64_t offset) {
+    return dlock_process_has_lock(pid, offset);
 }

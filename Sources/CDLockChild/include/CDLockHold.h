@@ -128,6 +128,11 @@ bool dlock_error_stream_keeps_reader_waiting(void);
 /// Closes a standard error that keeps its reader waiting. Later messages are dropped. Async-signal-safe.
 void dlock_error_stream_drop(void);
 
+// MARK: A `dlock` in the script
+
+/// Whether a process has the descriptor of the hold whose mark has this offset; of any hold if that is 0.
+bool dlock_hold_is_shared_with(pid_t pid, int64_t offset);
+
 // MARK: `dlock release --fd`
 
 /// Ends the hold of a descriptor, if it has one, and blocks until the lock is released or lost. Signals get their default

@@ -37,19 +37,20 @@ struct CommandRequester: Sendable {
         choice = try request.choice
         if !detaches { try choice.checkIsShared() }
         let outerHolds = surroundings.locks(in: choice.store.url)
-        let nesting = NestingWarnings(request, outerHolds: outerHolds)
-        self.nesting = nesting
+        var nesting = NestingWarnings(request, outerHolds: outerHolds)
         var processID: Int32?
         opened = try request.openStore(choice, quiet: request.quiet) { configuration in
             configuration.holder.label = request.label
             describe(&configuration.holder)
             processID = configuration.holder.processID
+            nesting.isKeeper = configuration.holder.holdMark != nil
             nesting.configure(&configuration)
             if !request.quiet { configuration.onWarning = { Console.error("warning: \($0)") } }
             if detaches { return }
             if let ttl = request.ttl { configuration.ttl = ttl }
             configuration.releaseTimeout = Self.silentWait
         }
+        self.nesting = nesting
         shownProcessID = processID
         // A detached lease is first acquired for at most the default TTL.
         var firstTTL: Duration?
@@ -69,15 +70,23 @@ struct CommandRequester: Sendable {
         after waited: Duration = .zero,
         onQueued: @escaping @Sendable (Contention) -> Void = { _ in }
     ) async throws -> LeaseGroup {
-        guard request.timeout == .zero else { return try await ask(after: waited, onQueued) }
+        guard let timeout = request.timeout else {
+            return try await endingEndlessWait { noteQueued in
+                try await ask(after: waited) { name, contention in
+                    noteQueued(name)
+                    onQueued(contention)
+                }
+            }
+        }
+        guard timeout == .zero else { return try await ask(after: waited) { onQueued($1) } }
         // `--no-wait` is about other holders. A pause of the store would skip work that no holder does instead.
-        return try await service.outwaitingPause(of: request.names) { try await ask(after: waited, onQueued) }
+        return try await service.outwaitingPause(of: request.names) { try await ask(after: waited) { onQueued($1) } }
     }
 
-    private func ask(after waited: Duration, _ onQueued: @escaping @Sendable (Contention) -> Void) async throws
-        -> LeaseGroup
-    {
-        if !request.noWait { await nesting.warn(of: request, in: service) }
+    private func ask(
+        after waited: Duration,
+        _ onQueued: @escaping @Sendable (LockName, Contention) -> Void
+    ) async throws -> LeaseGroup {
         let line = WaitingLine(isEnabled: !request.quiet && !request.noWait, clock: clock, processID: shownProcessID)
         let mayWarn = Atomic(!request.quiet)
         return try await line.whileWaiting(status: WaitingLine.statuses(from: service)) { showLine in
@@ -85,7 +94,7 @@ struct CommandRequester: Sendable {
                 if case .pool(let pool, _, _, _) = locks, mayWarn.exchange(false, ordering: .relaxed) {
                     request.pool.warnOfLongList(pool)
                 }
-                onQueued(contention)
+                onQueued(name, contention)
                 showLine(name, contention)
             } beforeWaiting: { held in
                 if let lockReturn = lockReturn(held) { heir.appoint(lockReturn) }

@@ -1,10 +1,9 @@
+import CDLockChild
 import DistributedLocks
+import SystemCLibrary
 
-/// The warnings of a `dlock` that runs inside the command of another, "enclosing" one, as in
-/// `dlock run a -- dlock run a -- job`.
-///
-/// The enclosing `dlock` keeps its lock until its command ends, so the inner one may wait for ever. This type explains
-/// such a wait to the user, and does not end it.
+/// Explains the waits of a `dlock` that runs inside an "enclosing" one: in its command, as in
+/// `dlock run a -- dlock run b -- job`, or in a script that has called `dlock hold`.
 struct NestingWarnings: Sendable {
     /// The locks that enclosing `dlock` processes hold in the same store.
     let outerHolds: [OuterHold]
@@ -12,6 +11,8 @@ struct NestingWarnings: Sendable {
     let isForPool: Bool
     /// Whether `--quiet` hides the warnings of a wait. It does only if a timeout ends that wait.
     let quiet: Bool
+    /// Whether this is the keeper of a `dlock hold`. It closes the script's descriptors, but its parent has them.
+    var isKeeper = false
 
     init(_ request: Request, outerHolds: [OuterHold]) {
         self.outerHolds = outerHolds
@@ -28,29 +29,30 @@ struct NestingWarnings: Sendable {
         configuration.onDeadlock = { name, deadlock in Console.error(text(of: deadlock, waitingFor: name)) }
     }
 
-    /// Warns of a request that waits for its own parent.
-    func warn(of request: Request, in service: LockService) async {
-        if quiet || isForPool { return }
-        for name in Set(request.names).sorted() {
-            guard await parentBlocks(request, on: name, in: service) else { continue }
-            Console.error("an enclosing dlock holds \"\(name)\"; waiting for it to end")
+    /// Whether the enclosing `dlock` processes alone keep the request from getting this lock.
+    func parentBlocks(_ request: Request, on name: LockName, in service: LockService) async -> Bool {
+        guard outerHolds.contains(where: { $0.name == name }) || hasDescriptor(of: nil) else { return false }
+        guard let status = await service.statusForMessage(of: name) else { return false }
+        let enclosing = outerHolds + holdsOfScript(in: status)
+        guard isForPool else { return status.blocks(request.lockMode, through: enclosing) }
+        let left = Set(request.pool.resources).subtracting(status.holders(among: enclosing).compactMap(\.resource))
+        return status.blocks(.shared, through: enclosing) || left.count < request.pool.count ?? 1
+    }
+
+    /// The holders whose descriptor this `dlock` has inherited. `dlock hold` cannot set a variable for its script.
+    private func holdsOfScript(in status: LockStatus) -> [OuterHold] {
+        status.holders.compactMap { holder in
+            guard let mark = holder.holder.holdMark, hasDescriptor(of: mark) else { return nil }
+            return holder.owner.map { OuterHold(name: status.name, owner: $0) }
         }
     }
 
-    /// Warns of a job that is skipped because its own parent runs it. Also with `--quiet`: the job would never run.
-    func warnOfSkip(_ request: Request, in service: LockService) async {
-        guard await parentBlocks(request, on: request.name, in: service) else { return }
-        Console.error(UsageWarning.skippedForEnclosingHold(request.name).description)
+    /// Without a mark, the descriptor of any hold counts.
+    private func hasDescriptor(of mark: HoldMark?) -> Bool {
+        dlock_hold_is_shared_with(isKeeper ? getppid() : getpid(), Int64(clamping: mark?.offset ?? 0))
     }
 
-    /// Whether the enclosing `dlock` processes alone keep the request from getting this lock.
-    func parentBlocks(_ request: Request, on name: LockName, in service: LockService) async -> Bool {
-        guard outerHolds.contains(where: { $0.name == name }) else { return false }
-        guard let status = await service.statusForMessage(of: name) else { return false }
-        return status.blocks(isForPool ? .shared : request.lockMode, through: outerHolds)
-    }
-
-    private func text(of deadlock: Contention.Deadlock, waitingFor name: LockName) -> String {
+    func text(of deadlock: Contention.Deadlock, waitingFor name: LockName) -> String {
         if isForPool, deadlock.name == name {
             return """
                 a deadlock: this dlock waits for the pool "\(name)" inside a dlock that holds it, and cannot be served \

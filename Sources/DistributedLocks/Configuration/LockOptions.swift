@@ -22,7 +22,8 @@ public struct LockOptions: Hashable, Sendable {
 
     /// Whether `withLock` and the other scoped forms may be nested for the same name in one task; off by default. The
     /// inner call then runs under the lease of the outer one, if that has the same mode or is exclusive. Without this
-    /// option a nested acquire waits for itself, until its timeout.
+    /// option a nested acquire waits for itself until its timeout. Without a timeout it throws
+    /// ``LockError/invalid(_:)``, but a task that the body has started waits until the body returns.
     ///
     /// A read lock does not cover a write lock; see ``Lease/tryUpgrade()``.
     /// ``DistributedLock/acquire(timeout:onQueued:)`` always acquires a new lease.
@@ -36,14 +37,6 @@ public struct LockOptions: Hashable, Sendable {
     /// The label that others see beside the host name and process id, up to ``StoreCapabilities/maximumLabelLength``
     /// bytes; the label of ``LockConfiguration/holder`` by default.
     public var label: String?
-
-    /// Whether a request fails in a deadlock, in which its task and another holder wait for each other; off by default.
-    /// The younger of the two requests ends with ``LockError/busy(_:_:)``, and the other one continues once this task
-    /// has released its locks. See ``Contention/deadlock``.
-    ///
-    /// A deadlock is detected after one or two seconds. Locks that are always acquired in one order, or together
-    /// (``LockGroup``), cannot deadlock.
-    public var yieldsInDeadlock: Bool
 
     /// Whether graceful shutdown ends a wait for the lock; off by default. The call then throws `CancellationError`,
     /// and so do later ones. A body that has started is not cancelled.
@@ -72,7 +65,6 @@ public struct LockOptions: Hashable, Sendable {
         holdAtMost: Duration? = nil,
         reentrant: Bool = false,
         label: String? = nil,
-        yieldsInDeadlock: Bool = false,
         cancelsWaitOnShutdown: Bool = false,
         goesNext: Bool = false
     ) {
@@ -81,7 +73,6 @@ public struct LockOptions: Hashable, Sendable {
         self.holdAtMost = holdAtMost
         self.reentrant = reentrant
         self.label = label
-        self.yieldsInDeadlock = yieldsInDeadlock
         self.cancelsWaitOnShutdown = cancelsWaitOnShutdown
         self.goesNext = goesNext
     }

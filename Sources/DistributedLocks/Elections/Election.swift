@@ -51,6 +51,7 @@ public struct Election: Sendable {
 
     /// Runs a campaign until this process leads, or graceful shutdown begins.
     func awaitTerm(_ campaign: @escaping @Sendable () async throws -> Lease) async throws -> Lease {
+        try HeldLeases.current.checkWait(for: lock)
         let lease = try await lock.service.untilShutdown(campaign)
         try await lease.declineIfShuttingDown()
         return lease

@@ -163,10 +163,9 @@ extension LockGroup {
         onQueued: (@Sendable (LockName, Contention) -> Void)?
     ) async throws -> Lease {
         let onQueued = Self.naming(lock.name, in: onQueued)
-        return try await LeaseGroup(leases: leases).whileHeld {
-            try await HeldLeases.$current.withValue(HeldLeases.current.adding(leases)) {
-                try await lock.service.acquire(lock, waitLimit: limit, onQueued: onQueued, isHandedOut: false)
-            }
+        let request = HeldLeases.awaited(holding: leases) {
+            try await lock.service.acquire(lock, waitLimit: limit, onQueued: onQueued, isHandedOut: false)
         }
+        return try await LeaseGroup(leases: leases).whileHeld(request)
     }
 }

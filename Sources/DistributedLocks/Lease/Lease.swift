@@ -104,26 +104,44 @@ public final class Lease: Sendable {
     /// A cancellation of the calling task does not stop the release. The call returns within
     /// ``LockConfiguration/releaseTimeout``.
     ///
-    /// In the body of `once`, and while a re-entrant body runs under the lease, the lock stays held until the bodies
-    /// have returned. The call then logs a warning, and returns ``ReleaseResult/deferred``.
+    /// While a body runs under the lease, only that body releases at once, also from a nested `withLock` of another
+    /// name. From any other task, also one that the body has started, the call cancels the body and returns
+    /// ``ReleaseResult/deferred`` at once. The lease's state is then `released`, and the lock is freed when the body
+    /// has returned. A body in its caller's task is not cancelled; its ``checkHeld()`` throws.
+    ///
+    /// The body of `once` cannot release its lease, and no body can while a re-entrant one runs under it. The call
+    /// then logs a warning, and returns ``ReleaseResult/deferred``.
     @discardableResult
     public func release() async -> Lease.ReleaseResult {
-        if let result = refuseRelease() { return result }
+        if record.hasBody, let result = releaseUnderBody() { return result }
         entry?.beginRelease()
         return await keeper.release(record)
     }
 
     /// Begins the release, without waiting for its result.
     func beginRelease() {
-        guard record.refusal(of: .release) == nil else { return }
+        if record.hasBody {
+            guard isAmong(HeldLeases.current.awaiting) else { return resign() }
+            guard record.refusal(of: .release) == nil else { return }
+        }
         keeper.beginRelease(record)
     }
 
-    /// The result of a release that the bodies forbid, since it cannot throw its refusal; `nil` if it is allowed.
+    /// A pool's body gets other objects for its leases, with the same records.
+    func isAmong(_ leases: [Lease]) -> Bool { leases.contains { $0.record === record } }
+
+    /// The result of a release that has to wait for the bodies; `nil` if the lock can be freed now.
     ///
-    /// Not inlined: with the error in its frame, ``release()`` would outgrow the blocks of glibc's thread cache.
+    /// Not inlined: with an error in its frame, ``release()`` would outgrow the blocks of glibc's thread cache.
     @inline(never)
-    private func refuseRelease() -> Lease.ReleaseResult? {
+    private func releaseUnderBody() -> Lease.ReleaseResult? {
+        guard isAmong(HeldLeases.current.awaiting) else {
+            resign()
+            entry?.resign()
+            if let reason = state.lossReason { return .alreadyLost(reason) }
+            // If the claim is not kept for a body, its release has begun already, and this call waits for it too.
+            return record.isKeptForBody ? .deferred : nil
+        }
         guard let refusal = record.refusal(of: .release) else { return nil }
         if let reason = state.lossReason { return .alreadyLost(reason) }
         guard state.isValid else { return record.result ?? .deferred }

@@ -62,7 +62,7 @@ public struct LeaseGroup: Sendable {
     /// Releases the locks, in reverse order. Only the first call releases; every call waits for the results.
     ///
     /// A cancellation of the calling task does not stop the releases. The call returns within
-    /// ``LockConfiguration/releaseTimeout``.
+    /// ``LockConfiguration/releaseTimeout``. While a body runs under the leases, see ``Lease/release()``.
     ///
     /// - Returns: The results, in the order of ``leases``.
     @discardableResult

@@ -20,7 +20,7 @@
 ///   renewals go on. Stores that can keep a claim by themselves are asked to do that instead, and the life ends at
 ///   once.
 /// - *stopping*: the lease has ended for its user, but a body has not returned yet. So the claim is not given back.
-///   Only after a close or a resignation do the renewals go on.
+///   Only after a close or a resignation, which is a release by another task, do the renewals go on.
 /// - *ended*: for one reason, for good. A renewal that is confirmed afterwards changes nothing.
 ///
 /// A lease that has not been handed to a user yet is given back at once, without regard to `holdAtLeast`.
@@ -250,14 +250,17 @@ struct LeaseMachine: ~Copyable, Sendable {
         guard bodies <= 1 else { return late }
         switch phase {
         case .ended, .lingering: return late
+        // The claim was renewed for the body, and `holdAtLeast` still applies.
+        case .stopping where hasResigned && expiry(at: now) == nil: break
         // The loss may have been found just now.
         case .stopping(let state): return giveBack(in: state, at: now).union(late.intersection(.announce))
         case .live: break
         }
         guard let earliestEnd, now < earliestEnd, isHandedOut else { return finish(.released) }
         if storeKeeps { return finish(.released, by: .giveBackLater) }
+        let effects = late.union(announcement)
         phase = .lingering(until: earliestEnd)
-        return late.union(.announce)
+        return effects
     }
 
     /// Another task ends the lease of a running body. The claim is given back when the last body has returned.

@@ -287,6 +287,9 @@ extension LeaseRecord {
     /// Whether a body runs under the lease.
     var hasBody: Bool { inner.withLock { $0.machine.bodies > 0 } }
 
+    /// Whether the lease has ended for its user, and the claim is kept for a body that has not returned.
+    var isKeptForBody: Bool { inner.withLock { $0.machine.isStopping } }
+
     /// The first body begins.
     func beginBody(_ form: BodyForm) {
         inner.withLock { inner in

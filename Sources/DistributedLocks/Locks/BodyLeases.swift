@@ -7,6 +7,15 @@ struct BodyLeases: Sendable {
     /// The leases of an outer body that this re-entrant one has joined (``HeldLeases/join(_:)``).
     let covering: [Lease]
     let form: BodyForm
+    /// The leases that await the body: its own, and those that await its caller.
+    private let awaiting: [Lease]
+
+    /// To be called in the task that will await the body.
+    init(own: [Lease], covering: [Lease], form: BodyForm) {
+        (self.own, self.covering, self.form) = (own, covering, form)
+        let outer = HeldLeases.current.awaiting
+        awaiting = outer.isEmpty && covering.isEmpty ? own : outer + covering.filter { !$0.isAmong(outer) } + own
+    }
 
     private var all: LeaseGroup { LeaseGroup(leases: covering.isEmpty ? own : covering + own) }
 
@@ -69,8 +78,10 @@ struct BodyLeases: Sendable {
     ) async throws -> Result {
         // A new task may have waited long for a thread.
         if let loss = all.lossError { throw loss }
+        let task = BodyTask()
+        defer { task.end() }
         // The closure of `withValue` leaves the actor unless it captures the isolation.
-        return try await HeldLeases.$current.withValue(HeldLeases.current.adding(own)) {
+        return try await HeldLeases.$current.withValue(HeldLeases.current.adding(own, in: task, awaiting: awaiting)) {
             _ = isolation
             guard let span = own.last?.record.span else { return try await work() }
             return try await ServiceContext.$current.withValue(span.context) {
@@ -91,10 +102,13 @@ struct BodyLeases: Sendable {
 
     /// Ends a body that has thrown.
     ///
-    /// - Returns: The body's own error. Only a cancellation that a loss has caused is reported as the loss.
+    /// - Returns: The body's own error. Only a cancellation that a loss or a release has caused is reported as that.
     private func release(after error: any Error) async -> any Error {
-        guard let loss = await release(), error is CancellationError, !Task.isCancelled else { return error }
-        return loss
+        let loss = await release()
+        guard error is CancellationError, !Task.isCancelled else { return error }
+        if let loss { return loss }
+        guard let released = all.leases.first(where: \.record.hasResigned) else { return error }
+        return LockError.released(released.name)
     }
 }
 

@@ -10,8 +10,9 @@ import Synchronization
 /// inside the first. Permits are ignored, since another holder may release one. With a pool among the locks,
 /// ``WaitGraph`` decides.
 ///
-/// A deadlock is reported. A request with `yieldsInDeadlock` also gives up, but only if it is the younger of the two,
-/// so that the other task goes on.
+/// Such a cycle may end by itself: a request can have a timeout, or come from a task that its holder does not await. So
+/// it is only reported, unless all its requests block their holders (``OwnerID/blocksOuter``). Then the younger one
+/// gives up, so that the other task goes on.
 final class DeadlockWatch: Sendable {
     private struct Held: Sendable {
         let store: any LockStore
@@ -29,20 +30,13 @@ final class DeadlockWatch: Sendable {
         var hasEnded = false
     }
 
-    /// A deadlock that one poll has found.
-    private struct Finding {
-        let deadlock: Contention.Deadlock
-        /// Whether the request of this task is younger than the other one. Both tasks compare the same texts in the
-        /// store.
-        let isYounger: Bool
-        let holders: [Holder]
-    }
-
     private let lock: DistributedLock
     private let owner: OwnerID
     /// The resources to choose from, if the request is for a pool: a set of named resources, each with its own lock.
     private let list: [ResourceName]?
     private let held: [Held]
+    /// The owners of the claims that certainly stay held while the request waits.
+    private let awaiting: Set<OwnerID>
     private let state = Mutex(State())
 
     private static let polls = PollInterval(.seconds(1) ... .seconds(10), factor: 2)
@@ -58,6 +52,7 @@ final class DeadlockWatch: Sendable {
         }
         guard !held.isEmpty, lock.mode.kind != .permit else { return nil }
         (self.lock, self.owner, self.list, self.held) = (lock, owner, list, held)
+        awaiting = owner.blocksOuter ? leases.awaitingOwners : []
     }
 
     /// The deadlock, if there is one now.
@@ -65,8 +60,8 @@ final class DeadlockWatch: Sendable {
 
     /// Runs the request; it ends with `CancellationError` if the watch makes it give up.
     func running<Value: Sendable>(_ request: @escaping @Sendable () async throws -> Value) async throws -> Value {
-        guard lock.options.yieldsInDeadlock else { return try await request() }
-        let task = Task(executorPreference: lock.service.configuration.taskExecutor) { try await request() }
+        guard owner.blocksOuter else { return try await request() }
+        let task = Task.begun(on: lock.service.configuration.taskExecutor, request)
         state.withLock { $0.cancel = { task.cancel() } }
         return try await task.resultPassingCancellation.get()
     }
@@ -102,35 +97,53 @@ final class DeadlockWatch: Sendable {
         let follower = StatusFollower(lock.service, polls: Self.polls)
         while (try? await follower.waitForPoll()) != nil {
             do {
-                let finding = try await findDeadlock()
+                let deadlock = try await findDeadlock()
                 let last = state.withLock { state in
-                    defer { state.found = finding?.deadlock }
+                    defer { state.found = deadlock }
                     return state.found
                 }
-                guard let finding else { continue }
-                if last == nil { report(finding.deadlock) }
-                if finding.isYounger { giveUp(finding) }
+                guard let deadlock else { continue }
+                if owner.blocksOuter, let locks = try? await statuses(), mustGiveUp(in: locks) {
+                    giveUp(behind: locks[0].holders.map(\.holder))
+                } else if last == nil {
+                    report(deadlock)
+                }
             } catch {
                 // The next poll may succeed.
             }
         }
     }
 
-    private func giveUp(_ finding: Finding) {
+    private func giveUp(behind holders: [Holder]) {
         let cancel = state.withLock { state in
-            if state.cancel != nil { state.holders = finding.holders }
+            if state.cancel != nil { state.holders = holders }
             return state.cancel.take()
         }
         cancel?()
     }
 
-    private func findDeadlock() async throws -> Finding? {
+    /// Whether the deadlock is certain, and no other request will end it. All tasks compare the same ages in the store.
+    private func mustGiveUp(in locks: [LockStatus]) -> Bool {
+        let blocking = locks.map { status in
+            var status = status
+            status.waiters.removeAll { $0.owner?.blocksOuter != true }
+            return status
+        }
+        let graph = WaitGraph(locks: blocking, request: owner, list: list, holds: awaiting)
+        let stuck = graph.deadlocked
+        guard let mine = stuck.first(where: { $0.claim.owner == owner }) else { return false }
+        // A younger request sees the deadlock only if this one was made directly inside the lock that it waits for.
+        let around = locks.filter { mine.claim.isInside($0.holders.compactMap(\.owner)) }.map(\.name)
+        return !stuck.contains { mine.claim.age < $0.claim.age && graph.isNested($0) && around.contains($0.name) }
+    }
+
+    private func findDeadlock() async throws -> Contention.Deadlock? {
         let status = try await lock.service.store.status(of: lock.name)
         if list != nil || status.hasPoolEntries || held.contains(where: isResource) {
             return try await findPoolDeadlock()
         }
         let holders = status.holders.compactMap(\.owner).filter { owner in
-            // A task that waits for its own lock gets another warning.
+            // A wait for the task's own lock is no deadlock of two.
             !held.contains { $0.owner == owner }
         }
         for own in held where !holders.isEmpty {
@@ -138,12 +151,7 @@ final class DeadlockWatch: Sendable {
             // An outer hold may have ended while this process goes on.
             guard others.holders.contains(where: { $0.owner == own.owner }) else { continue }
             if let other = others.waiters.first(where: { $0.isInside(holders) }) {
-                let mine = status.waiters.first { $0.isInside(held.map(\.owner)) }
-                return Finding(
-                    deadlock: Contention.Deadlock(name: own.name, holder: other.holder.decoded),
-                    isYounger: mine.map { other.age < $0.age } ?? false,
-                    holders: status.holders.map(\.holder)
-                )
+                return Contention.Deadlock(name: own.name, holder: other.holder.decoded)
             }
         }
         return nil
@@ -154,7 +162,8 @@ final class DeadlockWatch: Sendable {
         PoolLayout(ofPart: own.name).map { pool in held.contains { $0.name == pool.name } } ?? false
     }
 
-    private func findPoolDeadlock() async throws -> Finding? {
+    /// The status of the requested name, and then those of the held ones.
+    private func statuses() async throws -> [LockStatus] {
         var places = [(store: lock.service.store, name: lock.name)]
         for own in held where !isResource(own) {
             let isKnown = places.contains { $0.name == own.name && $0.store.label == own.store.label }
@@ -162,17 +171,17 @@ final class DeadlockWatch: Sendable {
         }
         var locks: [LockStatus] = []
         for (store, name) in places { locks.append(try await store.statusIncludingPool(of: name)) }
-        let graph = WaitGraph(locks: locks, request: owner, list: list, holds: Set(held.map(\.owner)))
+        return locks
+    }
+
+    private func findPoolDeadlock() async throws -> Contention.Deadlock? {
+        let graph = WaitGraph(locks: try await statuses(), request: owner, list: list, holds: Set(held.map(\.owner)))
         let stuck = graph.deadlocked
         guard let mine = stuck.first(where: { $0.claim.owner == owner }) else { return nil }
         let others = stuck.filter { waiter in waiter.claim.owner != owner && held.contains { $0.name == waiter.name } }
-        // A task that waits for its own plain lock gets another warning.
+        // A wait for the task's own plain lock is no deadlock of two.
         guard let other = others.first(where: graph.isNested) ?? (list == nil ? nil : mine) else { return nil }
-        return Finding(
-            deadlock: Contention.Deadlock(name: other.name, holder: other.claim.holder.decoded),
-            isYounger: !stuck.contains { mine.claim.age < $0.claim.age && graph.isNested($0) },
-            holders: locks[0].holders.map(\.holder)
-        )
+        return Contention.Deadlock(name: other.name, holder: other.claim.holder.decoded)
     }
 
     private func report(_ deadlock: Contention.Deadlock) {

@@ -23,6 +23,9 @@ public struct DistributedLock: Sendable {
     ///
     /// A cancelled or timed-out call leaves no claim in the store.
     ///
+    /// A wait without a timeout fails if it can never end: with ``LockError/invalid(_:)`` if a body asks for its own
+    /// lock, and with ``LockError/busy(_:_:)`` in a certain ``Contention/deadlock``.
+    ///
     /// - Parameters:
     ///   - timeout: The timeout; none if `nil`. Zero means not to wait.
     ///   - onQueued: Called once, on any thread, if the call has to wait in the store's queue, with the holders.

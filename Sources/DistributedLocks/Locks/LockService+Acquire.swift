@@ -19,9 +19,12 @@ extension LockService {
         let start = keeper.clock.now
         if turns.hasEnded(at: start) { await turns.pass(at: start, on: store.clock) }
         let held = HeldLeases.current
-        if !held.isEmpty, let error = held.blockingEnd(lock) { throw error }
+        if !held.isEmpty {
+            if let error = held.blockingEnd(lock) { throw error }
+            if waitLimit == .unlimited { try held.checkWait(for: lock) }
+        }
         let mayDeadlock = (!held.isEmpty || !configuration.outerHolds.isEmpty) && waitLimit != .none
-        let owner = newOwner(inside: held)
+        let owner = newOwner(inside: held, waitLimit)
         let watch = mayDeadlock ? DeadlockWatch(lock, as: owner, holding: held) : nil
         defer { watch?.end() }
         let mayWaitForParent = mayBeEnclosed(lock.name) && waitLimit == .unlimited
@@ -198,8 +201,10 @@ extension LockService {
     }
 
     /// The owner for a request of a task that holds these leases.
-    func newOwner(inside held: HeldLeases) -> OwnerID {
-        OwnerID(from: configuration.random, inside: held.innermost?.owner ?? configuration.outerHolds.last?.owner)
+    func newOwner(inside held: HeldLeases, _ limit: WaitLimit) -> OwnerID {
+        let outer = held.innermost?.owner ?? configuration.outerHolds.last?.owner
+        let blocksOuter = outer.map { limit == .unlimited && held.awaitingOwners.contains($0) } ?? false
+        return OwnerID(from: configuration.random, inside: outer, blocksOuter: blocksOuter)
     }
 
     func makeRequest(

@@ -1,13 +1,12 @@
 import Logging
 
-// Warns of a task that waits for a lock which it holds itself. Locks are not re-entrant, so it would wait for ever.
+// Warns of a task that waits for the lock of a body which has started it. Only the body's own request is refused.
 
 extension LockService {
-    /// A body is the closure that runs under a lock. A task that a body has started cannot be told from the body
-    /// itself, but gets the lock when that body returns. So only a long wait is reported.
+    /// Such a task gets the lock when the body returns, unless the body awaits it. So only a long wait is reported.
     private static let ownHoldDelay = Duration.seconds(10)
 
-    /// Warns if a request keeps waiting for a lock that its own task holds.
+    /// Warns if a request keeps waiting for the lock of a body around it.
     ///
     /// - Returns: The timer, to be cancelled when the wait ends; `nil` if the task's leases are not in the way.
     func warnOfOwnHold(_ lock: DistributedLock, _ claim: LockClaim, inside held: HeldLeases) -> Task<Void, any Error>? {

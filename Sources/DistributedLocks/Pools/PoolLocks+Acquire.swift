@@ -58,7 +58,7 @@ extension PoolLocks {
         let resourcePlace = KeptPlace()
         var standIn: PendingLease?
         while true {
-            let ticket = service.newOwner(inside: .current)
+            let ticket = service.newOwner(inside: .current, limit)
             let watch = DeadlockWatch(lock, as: ticket, list: list, holding: .current)
             defer { watch?.end() }
             let request = PoolRequest(

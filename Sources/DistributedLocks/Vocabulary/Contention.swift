@@ -36,6 +36,11 @@ public struct Contention: Hashable, Sendable {
     public var heldByCaller: CallerHold?
     /// Set if a holder waited for a lock of the requesting task, so that neither could continue. The core notices this
     /// for tasks that wait inside the body of a scoped lock, such as ``DistributedLock/withLock(timeout:_:)``.
+    ///
+    /// If both bodies wait in their own tasks and without a timeout, the deadlock is certain. The younger request then
+    /// fails with ``LockError/busy(_:_:)`` after a second or two, and the other one continues once that task has
+    /// released its locks. Any other deadlock is only logged, since a timeout or the end of a body may resolve it.
+    /// Locks that are always acquired in one order, or together (``LockGroup``), cannot deadlock.
     public var deadlock: Deadlock?
     /// When the answer arrived, by the wall clock of ``LockConfiguration/wallClock``: ages of holders are counted to
     /// it. The core sets it; stores leave it `nil`.

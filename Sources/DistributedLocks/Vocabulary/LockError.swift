@@ -1,7 +1,7 @@
 /// The errors of a lock, apart from cancellation (`CancellationError`) and the errors of a body.
 @nonexhaustive
 public enum LockError: Error, Hashable, Sendable {
-    /// Another client holds the lock, and the request does not wait.
+    /// Another client holds the lock, and the request does not wait, or gives up in a ``Contention/deadlock``.
     case busy(LockName, Contention)
     /// Another client still held the lock after the request had waited for `after`.
     ///
@@ -10,7 +10,7 @@ public enum LockError: Error, Hashable, Sendable {
     case timedOut(LockName, after: Duration, Contention)
     /// The lease was lost while it was held.
     case lost(LockName, LossReason)
-    /// The caller relies on a lease that it has released.
+    /// The caller relies on a lease that it has released, or another task has released the lease of a body.
     case released(LockName)
     /// The store does not answer. Whether the request took effect is not known; its claim is removed in the background.
     case unreachable(store: String, reason: String)
@@ -20,7 +20,7 @@ public enum LockError: Error, Hashable, Sendable {
     case denied(store: String, reason: String)
     /// The store answers, but cannot do its work: disk full, damaged data, out of memory.
     case storeFailed(store: String, reason: String)
-    /// A name, duration or other argument is not valid.
+    /// A name, duration or other argument is not valid; or a body would wait forever for its own lock.
     case invalid(String)
     /// The store, or the lock service, has been closed.
     case closed(store: String)

@@ -4,7 +4,8 @@
 /// request whose reply was lost can be retried or undone without harm.
 ///
 /// If a task requests a lock inside the body of another one, the upper half is the lower half of the other claim's
-/// owner. So the status of the locks shows which holder waits for another lock.
+/// owner. So the status of the locks shows which holder waits for another lock. The last 16 bits can then have a
+/// fixed value, which says that the holder cannot go on without that lock.
 public struct OwnerID: Hashable, Sendable, CustomStringConvertible {
     /// The upper 64 bits.
     public let high: UInt64
@@ -23,10 +24,24 @@ public struct OwnerID: Hashable, Sendable, CustomStringConvertible {
     }
 
     /// Draws an identifier for a claim inside the body of another one.
-    init(from source: RandomSource, inside outer: OwnerID?) {
+    init(from source: RandomSource, inside outer: OwnerID?, blocksOuter: Bool = false) {
         let random = OwnerID(from: source)
-        self.init(high: outer?.low ?? random.high, low: random.low)
+        var low = random.low
+        if blocksOuter {
+            low = low & ~Self.markBits | Self.blockingMark
+        } else if random.blocksOuter {
+            low ^= 1
+        }
+        self.init(high: outer?.low ?? random.high, low: low)
     }
+
+    /// A stored format. One bit would not do, since clients up to 0.7 draw all bits at random.
+    private static let blockingMark: UInt64 = 0xB10C
+    private static let markBits: UInt64 = 0xFFFF
+
+    /// Whether the claim around this request stays held until the request is granted: its holder awaits the request,
+    /// which has no timeout. Only a cycle of such requests is certainly a deadlock.
+    var blocksOuter: Bool { low & Self.markBits == Self.blockingMark }
 
     /// Whether the claim was made inside the body of `outer`.
     package func isInside(_ outer: OwnerID) -> Bool { high == outer.low }

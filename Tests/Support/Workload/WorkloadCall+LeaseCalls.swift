@@ -7,6 +7,8 @@ extension WorkloadCall {
         try await body(leases, protection)
         guard draw(3) == 0 else { return }
         let lease = random.shuffled(leases)[0]
+        // The body around a nested one goes on relying on the lease.
+        if idEnds(in: "05"), kind != .nested { return await releaseFromAnotherTask(lease, of: leases, protection) }
         do {
             if let detached = try await callAnyMethod(of: lease) { noteDetached(detached) }
         } catch {
@@ -15,6 +17,16 @@ extension WorkloadCall {
         }
         guard lease.state(at: service.clock.now) != .released else { return }
         try await work(leases, protection)
+    }
+
+    /// The body is cancelled, and relies on all its locks while it stops.
+    private func releaseFromAnotherTask(_ lease: Lease, of leases: [Lease], _ protection: Protection) async {
+        let reliance = Reliance(on: leases, by: self)
+        _ = await Task(executorPreference: workload.settings.executor) { await lease.release() }.value
+        if protection == .cancellation, lease.state == .released, !Task.isCancelled {
+            violate("a release from another task has not cancelled the body")
+        }
+        await ignoreCancellation(reliance)
     }
 
     /// A body of `withLease`. Its caller releases the detached lease.

@@ -124,7 +124,8 @@ extension StoreConformance {
                         try await scene.eventually("both tasks hold a lock") {
                             try await services[number].status(of: names[1 - number]).holders.count == 1
                         }
-                        try await services[number].lock(names[1 - number]).withLock { _ in }
+                        // Without a timeout, one of the two would give up.
+                        try await services[number].lock(names[1 - number]).withLock(timeout: .seconds(3_600)) { _ in }
                     }
                 }
             }

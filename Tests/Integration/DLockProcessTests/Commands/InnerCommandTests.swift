@@ -85,8 +85,7 @@ import Testing
         for (outer, name) in [("x", "x"), ("--also m a", "m"), ("a -- dlock run b", "a")] {
             let nested = try await tool.shell("dlock run \(outer) -- dlock run --wait 100ms \(name) -- true")
             #expect(nested.exitCode == 75)
-            let text = "dlock: an enclosing dlock holds \"\(name)\"; waiting for it to end\n"
-            #expect(nested.errors.contains(text), "\(outer)")
+            #expect(nested.errors.contains("an enclosing dlock holds it"), "\(outer)")
         }
     }
 
@@ -100,7 +99,6 @@ import Testing
     {
         let nested = try await tool.shell("dlock run \(outer) -- dlock run \(inner) --wait 100ms x -- true")
         #expect(nested.exitCode == 75)
-        #expect(nested.errors.contains("dlock: an enclosing dlock holds \"x\"; waiting for it to end\n"))
         #expect(nested.errors.contains("an enclosing dlock holds it, so take the lock only once"))
     }
 
@@ -127,10 +125,10 @@ import Testing
         #expect(finished.output == "0\n1\n1\nalone\n" && finished.errors == "")
     }
 
-    @Test func `Commands that wait for each other report it`() async throws {
+    @Test func `Commands that wait for each other with a timeout report it`() async throws {
         let folder = tool.scratch.path
         // Waits until the other one holds its lock, too.
-        let nested = "touch $0/$1; until [ -e $0/$2 ]; do sleep 0.01; done; dlock run $3 -- true"
+        let nested = "touch $0/$1; until [ -e $0/$2 ]; do sleep 0.01; done; dlock run --wait 1h $3 -- true"
         func nest(_ outer: String, _ other: String, _ inner: String, _ options: String = "") throws -> RunningProcess {
             let command = "dlock run \(options) \(outer) -- sh -c '\(nested)' \(folder) \(outer) \(other) \(inner)"
             return try tool.startShell("exec \(command)")

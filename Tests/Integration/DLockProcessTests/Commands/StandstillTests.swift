@@ -35,16 +35,6 @@ import Testing
         try await waiter.release()
     }
 
-    @Test(arguments: [("--one-of=0", "a deadlock"), ("--label=x", "an enclosing dlock holds")])
-    func `A nested acquire says that it waits for its parent`(option: String, warning: String) async throws {
-        try await TestedStore.redis.with { tool in
-            let run = try tool.startShell("exec dlock run \(option) lab dlock acquire \(option) --ttl 1m lab")
-            try await run.waitForErrors(warning)
-            run.signal(SIGTERM)
-            #expect(try await run.finished().output == "")
-        }
-    }
-
     /// `dlock acquire --one-of` prints two leases for a resource, separated by a space. An unquoted variable can lose
     /// one.
     @Test func `A pool reservation that lacks its second lease is reported`() async throws {

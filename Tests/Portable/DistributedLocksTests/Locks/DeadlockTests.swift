@@ -3,7 +3,8 @@ import DistributedLocksTesting
 import Testing
 
 /// Deadlock detection for tasks that hold one lock and wait for another. A task that has waited for a second checks for
-/// a cycle, and reports one through `onDeadlock` and in its timeout error. Ordinary waiting gets no report.
+/// a cycle, and reports one through `onDeadlock` and in its timeout error. Ordinary waiting gets no report. If the
+/// deadlock is certain, one request gives up.
 ///
 /// The `.testing` configuration names every holder "web-3 (pid 8123)", and stops the wall clock, so locks show as held
 /// "for 0 s". `clock.settle` waits for a condition without moving the clock.
@@ -23,7 +24,7 @@ import Testing
     }
 
     /// Holds some locks, and then waits for another one.
-    private func hold(_ outer: [String], thenWaitFor inner: String, timeout: Duration) -> Task<Void, any Error> {
+    private func hold(_ outer: [String], thenWaitFor inner: String, timeout: Duration?) -> Task<Void, any Error> {
         Task { [service] in
             try await service.lock(all: outer).withLock { _ in
                 // Until the other task holds its locks, too.
@@ -65,7 +66,7 @@ import Testing
 
     /// The seeds vary the random owner IDs, which must decide only between requests of the same age.
     @Test(arguments: [1, 2, 3, 4] as [UInt64])
-    func `The younger request gives up if its lock yields in a deadlock, and the older one goes on`(seed: UInt64)
+    func `The younger request gives up in a certain deadlock, and the older one goes on`(seed: UInt64)
         async throws
     {
         let configuration = LockConfiguration.testing { [clock] configuration in
@@ -73,12 +74,11 @@ import Testing
             configuration.wallClock = clock.wallClock
         }
         let service = LockService(store, configuration: configuration)
-        let options = LockOptions(yieldsInDeadlock: true)
         func hold(_ outer: String, for time: Duration, thenWaitFor inner: String) -> Task<Void, any Error> {
             Task { [clock] in
-                try await service.lock(outer, options: options).withLock { _ in
+                try await service.lock(outer).withLock { _ in
                     try await clock.sleep(for: time)
-                    try await service.lock(inner, options: options).withLock { _ in }
+                    try await service.lock(inner).withLock { _ in }
                 }
             }
         }
@@ -96,6 +96,55 @@ import Testing
         #expect(name.text == "b")
         #expect(contention.deadlock != nil && contention.holders.count == 1)
         #expect(try await store.list().isEmpty)
+    }
+
+    /// The timeout ends the deadlock, whichever request is the younger one.
+    @Test(arguments: [false, true])
+    func `No request gives up if the other one has a timeout`(isYounger: Bool) async throws {
+        let service = LockService(store, configuration: .testing { [clock] in $0.wallClock = clock.wallClock })
+        func hold(_ outer: String, _ inner: String, isLate: Bool, timeout: Duration?) -> Task<Void, any Error> {
+            Task { [clock] in
+                try await service.withLock(outer) {
+                    try await clock.sleep(for: .milliseconds(isLate ? 200 : 100))
+                    try await service.withLock(inner, timeout: timeout) {}
+                }
+            }
+        }
+        let limited = hold("a", "b", isLate: isYounger, timeout: .seconds(30))
+        let patient = hold("b", "a", isLate: !isYounger, timeout: nil)
+        await clock.advance(by: .seconds(29))
+        try await untilWaiting("a", "b")
+        await clock.advance(by: .seconds(2))
+        await #expect(throws: LockError.self) { try await limited.value }
+        try await patient.value
+    }
+
+    @Test func `No request gives up if one comes from a task that its holder does not await`() async throws {
+        let first = Task { [service, clock] in
+            try await service.lock("a").withLock { _ in
+                try await clock.sleep(for: .seconds(1))
+                let background = Task { try await service.withLock("b") {} }
+                try await clock.sleep(for: .seconds(30))
+                return background
+            }
+        }
+        let second = hold(["b"], thenWaitFor: "a", timeout: nil)
+        await clock.advance(by: .seconds(29))
+        try await untilWaiting("a", "b")
+        await clock.advance(by: .seconds(3))
+        try await second.value
+        try await first.value.value
+    }
+
+    /// Only the first task can see this cycle, as in the next test.
+    @Test func `A request gives up in a certain deadlock that the other one cannot see`() async throws {
+        let first = hold(["a", "c"], thenWaitFor: "b", timeout: nil)
+        let second = hold(["b"], thenWaitFor: "a", timeout: nil)
+        try await untilWaiting("a", "b")
+        await clock.advance(by: .seconds(2))
+        let error = await #expect(throws: LockError.self) { try await first.value }
+        #expect(error?.description.contains("a deadlock, since") == true)
+        try await second.value
     }
 
     /// A request's owner ID shows only the lock directly around it. The first task asks for "b" inside "c", which hides

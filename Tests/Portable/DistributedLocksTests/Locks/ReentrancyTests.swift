@@ -234,9 +234,46 @@ import Testing
         #expect(warnings == [])
     }
 
-    @Test func `A task that waits for its own lock for ten seconds gets one warning`() async throws {
+    @Test func `A body that would wait forever for its own lock fails at once`() async throws {
+        let (lock, other, group) = (try service.lock("a"), try service.lock("b"), try service.lock(all: ["0", "a"]))
+        let election = try service.election("a")
+        let requests: [@Sendable () async throws -> Void] = [
+            { _ = try await lock.acquire() },
+            { try await lock.withLock { _ in } },
+            { try await other.withLock { _ in try await lock.withLock { _ in } } },
+            { try await group.withLock { _ in } },
+            { try await election.lead { _ in } },
+            { try await lock.withLock(sequence: 1) { _ in } },
+        ]
+        let error = LockError.invalid("a wait for \"a\" would never end: \(Contention.CallerHold.notReentrant)")
+        for request in requests {
+            await #expect(throws: error) { try await lock.withLock { _ in try await request() } }
+            await #expect(throws: error) { try await lock.withLockInCurrentTask { _ in try await request() } }
+        }
+        #expect(try await store.list().isEmpty)
+    }
+
+    @Test func `A body waits for a permit while a task that may return has the other one`() async throws {
+        let semaphore = try service.semaphore("a", permits: 2)
+        let background = try await semaphore.withPermit { _ in
+            let background = Task {
+                try await semaphore.withPermit { _ in try await semaphore.withPermit { _ in } }
+            }
+            let isWaiting = try await clock.settle { try await service.status(of: "a").waiters.count == 1 }
+            #expect(isWaiting)
+            return background
+        }
+        try await background.value
+    }
+
+    @Test func `A child task that waits for the lock of its body for ten seconds gets one warning`() async throws {
         let lock = try service.lock("a")
-        let stuck = Task { try await lock.withLock { _ in try await lock.withLock { _ in } } }
+        let stuck = Task {
+            try await lock.withLock { _ in
+                async let child: Void = lock.withLock { _ in }
+                try await child
+            }
+        }
         await clock.advance(by: .seconds(60))
         #expect(warnings.count == 1)
         #expect(warnings.first?.contains("may be waiting for itself: this task holds it already") == true)

@@ -77,28 +77,31 @@ extension PoolTests {
 
     /// A list of 399 resources is too long to publish in the queue, so others cannot tell what its waiter wants.
     @Test func `A waiter with an unknown list is not taken for a deadlock`() async throws {
-        let (other, options) = (try await request(Array(1..<400), count: 399), LockOptions(yieldsInDeadlock: true))
+        let other = try await request(Array(1..<400), count: 399)
         let large = try await request(Array(1..<400), count: 2)
-        try await locks.readWriteLock("gpu").read.withLock { _ in
-            let nested = try await request([1], options: options)
-            await clock.advance(by: .seconds(2))
-            #expect(try await locks.status(of: "gpu").waiters.count == 2)
-            await end(nested, large, other)
+        let nested = Task {
+            try await locks.readWriteLock("gpu").read.withLock { _ in
+                try await locks.pool("gpu", of: [1]).withResource { _, _ in try await Latch<Void>().value() }
+            }
         }
+        await clock.advance(by: .seconds(2))
+        #expect(try await locks.status(of: "gpu").waiters.count == 2)
+        nested.cancel()
+        await #expect(throws: CancellationError.self) { try await nested.value }
+        await end(large, other)
     }
 
     /// Requests one name inside the other. `lock` is a plain lock; all other names are pools.
     private func nest(_ names: [String], size: Int) async throws {
         guard let name = names.first else { return }
-        let options = LockOptions(yieldsInDeadlock: true)
         let body: @Sendable () async throws -> Void = {
             try await clock.sleep(for: .seconds(3))
             try await nest(Array(names.dropFirst()), size: size)
         }
         guard name != "lock" else {
-            return try await locks.lock(name, options: options).withLock { _ in try await body() }
+            return try await locks.lock(name).withLock { _ in try await body() }
         }
-        try await locks.pool(name, of: 0..<size, options: options).withResource { _, _ in try await body() }
+        try await locks.pool(name, of: 0..<size).withResource { _, _ in try await body() }
     }
 
     /// Each row is the names that each job nests, the size of each pool, and how many jobs must give up. Here `grants`
