@@ -12,9 +12,9 @@ public func sendNightlyReport(
     return switch result {
     case .ran: "sent"
     case .alreadyDone(let run) where run.isUnderWay: "being sent, by \(run)"
-    case .alreadyDone(let run) where run.end?.code == 0: "sent already, by \(run)"
-    // The day has had its run, but that has thrown, or its machine has died.
-    case .alreadyDone(let run): "may not have been sent: the run by \(run) has not succeeded"
+    // The day has had its run, but that has thrown, or its machine has died. `rerun` repeats it.
+    case .alreadyDone(let run) where run.hasFailed: "may not have been sent: the run by \(run) has not succeeded"
+    case .alreadyDone(let run): "sent already, by \(run)"
     case .busy(let contention): "being sent, by \(contention.holders)"
     }
 }

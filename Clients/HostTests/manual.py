@@ -10,6 +10,8 @@ from support import ROOT
 
 FILE_NAMES = {"python": "example.py", "js": "example.mjs", "sh": "example.sh"}
 BLOCK_OR_HEADING = re.compile(r"^( *)```(?P<language>\w*)\n(?P<code>.*?)^\1```$|^#+ (?P<heading>[^\n]+)$", re.MULTILINE | re.DOTALL)
+LOCAL = re.compile(r'(?:(?<=DLOCK_STORE=)|(?<=--store )|(?<=Locks\("))local\b')
+NEEDS_STORE = re.compile(r"^```\w+\n(?:(?!```).*\n)*?.*(Locks\(\)|dlock lead|(?<!--store local) --(once-\w+|slot|sequence|one-of) )", re.MULTILINE)
 
 
 def code_blocks(page):
@@ -47,7 +49,7 @@ def runs(heading, *languages):
 
 
 class PageTests:
-    """Mix this into a `HostTest`, and set `page`. The examples get a temporary folder as their store."""
+    """Mix this into a `HostTest`, and set `page`. A temporary folder stands in for the store `local`."""
 
     page = None
     languages = ("python", "js")
@@ -62,16 +64,25 @@ class PageTests:
     def example(self, index=0):
         """Saves a block of the current `runs` test, and returns the command that runs it."""
         path = self.folder / f"{index}-{FILE_NAMES[self.language]}"
-        path.write_text(self.blocks[index])
+        path.write_text(self.isolated(self.blocks[index]))
         if self.language == "js":
             return [self.program("node"), path]
         return [sys.executable, path] if self.language == "python" else ["bash", "-e", path]
+
+    def isolated(self, code):
+        return LOCAL.sub(str(self.folder / "store"), code)
 
     def write_script(self, name, text):
         """Stands in for a program of the reader's, such as ./backup.sh."""
         path = self.folder / name
         path.write_text(f"#!/bin/sh\n{text}\n")
         path.chmod(0o700)
+
+    def test_the_reader_has_named_a_store_before_an_example_needs_one(self):
+        """`setUp` takes that step for the reader."""
+        text = (ROOT / self.page).read_text()
+        if first := NEEDS_STORE.search(text):
+            self.expect("export DLOCK_STORE=" in text[: first.end()], f"No store is named for: {first[0]}")
 
     def test_each_example_has_a_test(self):
         tested = set()

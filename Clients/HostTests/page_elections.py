@@ -143,12 +143,12 @@ class ElectionsPageTest(PageTests, HostTest):
         self.expect_to_become_free("scheduler")
 
     def deno_command(self):
-        """Saves the program, and returns the page's command for it. The command for ZooKeeper only adds the store."""
+        """Saves the program, and returns the page's command for it. The command for ZooKeeper differs only in its store."""
         (self.folder / "leader.mjs").write_text(self.blocks[0])
         plain, on_zookeeper = (shlex.split(block) for block in code_blocks(self.page)[DENO, "sh"])
         self.assertRegex(on_zookeeper[0], "^DLOCK_STORE=zookeeper://")
-        self.assertEqual(on_zookeeper[1:], plain)
-        return [self.program(".venv/bin/deno"), *plain[1:]]
+        self.assertEqual(["DLOCK_STORE=local", *on_zookeeper[1:]], plain)
+        return [self.program(".venv/bin/deno"), *plain[2:]]
 
     @runs(DENO, "js")
     def test_deno_with_the_npm_package_hands_over_on_ctrl_c(self, language):

@@ -1,9 +1,10 @@
 """The examples of the guide to fencing tokens."""
 
 import sqlite3
+from datetime import UTC, datetime
 
 from manual import PageTests, code_blocks, runs
-from support import HostTest
+from support import BUSY_EXIT_CODE, HostTest
 
 
 class FencingPageTests(PageTests, HostTest):
@@ -48,6 +49,19 @@ class FencingPageTests(PageTests, HostTest):
         self.assertEqual(self.run_to_end(*self.example()).lines("saved:"), [])
         self.environment["DLOCK_TOKEN_OFFSET"] = str(highest_fence)
         self.assertEqual(self.run_to_end(*self.example()).lines("saved:"), ["paid", "shipped"])
+
+    @runs("Changing the store", "sh")
+    def test_a_job_a_slot_and_a_sequence_move_to_the_new_store(self, language):
+        # The day of UTC has begun in Berlin too.
+        day = str(datetime.now(UTC).date())
+        _, commands = self.blocks[0].split("\n", 1)
+        self.blocks = [commands.replace("2027-01-07", day)]
+        self.run_to_end(*self.example())
+
+        job = ["--once-each", "day", "--zone", "Europe/Berlin", "invoices"]
+        self.assertNotIn(day, self.dlock("run", *job, "--", "printenv", "DLOCK_PERIOD_START").stdout)
+        self.assertEqual(self.dlock("run", "--slot", "v42", "migrate", "--", "false").returncode, 0)
+        self.assertEqual(self.dlock("run", "--sequence", "411", "deploy", "--", "true").returncode, BUSY_EXIT_CODE)
 
     def test_a_read_that_raises_the_fence_keeps_an_earlier_holder_from_writing(self):
         database = self.database()

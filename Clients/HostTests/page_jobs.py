@@ -4,6 +4,7 @@ import json
 import re
 import shlex
 import signal
+from datetime import date, timedelta
 
 from manual import PageTests, code_blocks, runs
 from web import WebTest
@@ -47,6 +48,30 @@ class JobsPageTest(PageTests, WebTest):
         self.write_script("nightly.sh", "echo running the job")
         output = self.second_run("nightly", "running the job")
         self.assertRegex(output, r"last run.*exit code 0")
+
+    @runs("If the job has already run", *LANGUAGES)
+    def test_a_skipped_start_reports_a_failed_run(self, language):
+        self.write_script("nightly.sh", "echo running the job")
+        self.assertEqual(self.dlock("run", "--once-each", "day", "nightly", "-c", "exit 3").returncode, 3)
+        start = self.start(*self.example())
+        self.wait_until("the end of the start", start.has_ended)
+        if self.last_run("nightly")["failed"]:
+            self.assertIn("has failed", start.output())
+            self.assertEqual(start.popen.returncode, 3 if language == "sh" else 0)
+
+    @runs("Find and repeat a failed run", *LANGUAGES)
+    def test_a_failed_day_is_found_and_repeated_and_today_still_runs(self, language):
+        day = str(date.today() - timedelta(days=2))
+        job = ["run", "--once-each", "day", "--zone", "Europe/Berlin"]
+        self.assertEqual(self.dlock(*job, "--period", day, "invoices", "-c", "exit 3").returncode, 3)
+
+        self.write_script("bill.sh", 'echo "billing ${DLOCK_PERIOD_START%%T*}"')
+        self.blocks = [self.blocks[0].replace("2027-01-07", day)]
+        repair = self.run_to_end(*self.example())
+        self.assertRegex(repair.output(), rf"{day}T00:00\+0[12]:00 .*(exit code|ended) 3")
+        self.assertEqual(repair.lines("billing"), [day])
+        self.assertFalse(self.last_run("invoices")["failed"])
+        self.assertEqual(self.dlock(*job, "invoices", "--", "echo", "today").stdout, "today\n")
 
     @runs("If the job fails", *LANGUAGES)
     def test_a_failed_job_is_retried_until_it_has_succeeded(self, language):

@@ -18,14 +18,18 @@ class ReadmeTests(PageTests, HostTest):
 
     @runs("Shell", "sh")
     def test_each_command_runs(self, language):
+        store = self.environment.pop("DLOCK_STORE")
         first_day = time.time() // DAY
         output = self.run_to_end(*self.example()).output()
         self.assertEqual(output.splitlines()[:5], ["one at a time", "once a day", "0", "deploys 412", "is the leader"])
         self.assertRegex(output, r"backup: locked\n  held by ")
         self.assertIn("The store is fit to hold locks.", output)
 
-        self.run_to_end("dlock", "run", "--sequence", "413", "deploy", "--", "true")
-        lines = self.run_to_end(*self.example()).output().splitlines()
+        self.run_to_end("dlock", "run", "--store", store, "--sequence", "413", "deploy", "--", "true")
+        outdated = self.start(*self.example())
+        self.wait_until("the superseded deployment", outdated.has_ended)
+        self.assertEqual(outdated.popen.returncode, BUSY_EXIT_CODE)
+        lines = outdated.output().splitlines()
         self.assertIn("one at a time", lines)
         self.assertNotIn("deploys 412", lines)
         if (time.time() + MARGIN) // DAY == first_day:
@@ -59,7 +63,7 @@ class ReadmeTests(PageTests, HostTest):
     def save_app(self, runtime, path):
         """Returns the README's command for that runtime."""
         shutil.copytree(ROOT / "Clients/JavaScript", self.folder / "Clients/JavaScript", ignore=shutil.ignore_patterns("test"))
-        (self.folder / "app.mjs").write_text(self.blocks[0])
+        (self.folder / "app.mjs").write_text(self.isolated(self.blocks[0]))
         [block] = code_blocks(self.page)["JavaScript", "sh"]
         commands = [shlex.split(line, comments=True) for line in block.splitlines()]
         [arguments] = [arguments for name, *arguments in commands if name == runtime]
@@ -67,6 +71,7 @@ class ReadmeTests(PageTests, HostTest):
 
     def expect_lock_and_daily_job(self, command):
         """A second run gets a higher token. It runs the job only if another day has begun."""
+        del self.environment["DLOCK_STORE"]
         first, second = (self.run_to_end(*command) for _ in range(2))
         [first_token], [second_token] = (run.lines("has the lock, with token") for run in (first, second))
         self.assertLess(int(first_token), int(second_token))

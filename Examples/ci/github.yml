@@ -1,6 +1,7 @@
 # .github/workflows/deploy.yml: one deployment at a time, and never an older one after a newer.
 # Each workflow counts its own runs, so give each a lock name of its own.
-# The count can start again when the workflow is renamed. All runs are then skipped, until one has --reset-sequence.
+# The count can start again when the workflow is renamed. All runs then fail, until one has --reset-sequence.
+# A superseded run fails with 75. To let it pass, add --superseded-exit-code 0.
 name: deploy
 on:
   push:

@@ -41,7 +41,7 @@ spec:
       initContainers:
         - name: migrate
           image: registry.example.org/shop:v42
-          command: [dlock, run, --slot, v42, --at-least-once, --wait-for-end, --wait, 30m, migrate, --, ./migrate]
+          command: [dlock, run, --slot, v42, --at-least-once, --wait, 30m, migrate, --, ./migrate]
           env:
             - name: DLOCK_STORE
               value: "kubernetes:"

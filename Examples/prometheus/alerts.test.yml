@@ -8,7 +8,7 @@ tests:
       - {series: 'dlock_holders{name="report",instance="a"}', values: 0x400}
       - {series: 'dlock_holders{name="report",instance="b"}', values: 0x400}
       - {series: 'dlock_last_success_timestamp_seconds{name="report",instance="a"}', values: 0x287 stale}
-      - {series: 'dlock_last_run_exit_code{name="report",instance="a"}', values: 0x287 3x100}
+      - {series: 'dlock_last_failure_timestamp_seconds{name="report",instance="a"}', values: _x288 86400x100}
     alert_rule_test:
       - {alertname: JobFailed, eval_time: 23h}
       - alertname: JobFailed
@@ -22,6 +22,20 @@ tests:
         exp_alerts:
           - exp_labels: {name: report}
             exp_annotations: {summary: report has not succeeded for a day}
+
+  - name: an attempt fails at 1 h, its retry succeeds at 2 h, and the next run is under way from 3 h on
+    interval: 5m
+    input_series:
+      - {series: 'dlock_last_success_timestamp_seconds{name="clean-up"}', values: 0x23 7200x11 stale}
+      - {series: 'dlock_last_failure_timestamp_seconds{name="clean-up"}', values: _x12 3600x48}
+    alert_rule_test:
+      - alertname: JobFailed
+        eval_time: 1h30m
+        exp_alerts:
+          - exp_labels: {name: clean-up}
+            exp_annotations: {summary: the last run of clean-up failed or was interrupted}
+      - {alertname: JobFailed, eval_time: 2h30m}
+      - {alertname: JobFailed, eval_time: 4h}
 
   - name: a monthly job succeeded 31 days before the start, and a daily one has never run
     interval: 5m

@@ -21,8 +21,12 @@ groups:
         annotations:
           summary: "{{ $labels.name }} has not succeeded for a month"
 
+      # Fires until a later run has succeeded, also for an at-least-once job.
       - alert: JobFailed
-        expr: max by (name) (dlock_last_run_exit_code != 0)
+        expr: |
+          max by (name) (dlock_last_failure_timestamp_seconds)
+          unless max by (name) (max_over_time(dlock_last_success_timestamp_seconds[1d]))
+            >= max by (name) (dlock_last_failure_timestamp_seconds)
         annotations:
           summary: "the last run of {{ $labels.name }} failed or was interrupted"
 

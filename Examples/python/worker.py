@@ -2,6 +2,7 @@
 
     python3 Examples/python/worker.py [STORE [DATABASE]]
 
+Without STORE, it uses DLOCK_STORE. `local` is enough for one machine.
 Start several with the same SQLite file as DATABASE: no deposit is lost. Without it, the database is in memory.
 """
 

@@ -91,6 +91,7 @@ import Testing
         let result = try await locks.lock("nightly").once(per: .seconds(86_400)) { _ in try await runNightlyJob() }
         switch result {
         case .ran: print("done")
+        case .alreadyDone(let run) where run.hasFailed: print("failed: \(run)")
         case .alreadyDone(let run): print(run.isUnderWay ? "still running: \(run)" : "done by \(run)")
         case .busy(let contention): print("still running: \(contention.holders)")
         }
@@ -99,6 +100,17 @@ import Testing
             Issue.record("\(result)")
             return
         }
+    }
+
+    @Test func `A past period is repeated`() async throws {
+        let january15 = WallClock { UnixTime(microseconds: 1_800_000_000_000_000) }
+        let locks = LockService(MemoryStore(wallClock: january15))
+        let job = try locks.lock("invoices")
+        for attempt in try await locks.history(of: "invoices") { print(attempt.slot ?? "", attempt.outcome) }
+        try await job.rerun(each: .day, zone: "Europe/Berlin", period: "2027-01-07") { _, period in
+            try await sendInvoices(until: period.end)
+        }
+        #expect(try await job.once(each: .day, zone: "Europe/Berlin") { _ in "today" } == .ran("today"))
     }
 
     @Test func `A lock is held without a process`() async throws {
