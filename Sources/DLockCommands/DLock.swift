@@ -28,9 +28,9 @@ public struct DLock: AsyncParsableCommand {
               69        the store cannot be reached, or has failed
               71        the system has no process or thread left
               74        standard output cannot be written
-              75        the lock is still held
+              75        the lock is still held, a deadlock, or a superseded --sequence
               77        the store denies access
-              80        the lock was lost, or --hold-at-most has passed
+              80        the lock was lost, --hold-at-most has passed, or a job's run was interrupted
               126, 127  the command cannot be executed, or found
             """,
         version: VersionText.text(commit: dlock_built_commit()),

@@ -14,6 +14,11 @@ extension OnceMarkError: LocalizedError {
     public var errorDescription: String? { description }
 }
 
+extension JobFailedError: LocalizedError {
+    /// The same text as ``description``, for `localizedDescription`.
+    public var errorDescription: String? { description }
+}
+
 extension SupersededError: LocalizedError {
     /// The same text as ``description``, for `localizedDescription`.
     public var errorDescription: String? { description }

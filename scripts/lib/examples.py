@@ -107,6 +107,7 @@ class Deployments(Case):
     def test_the_alert_rules_pass_their_tests_and_use_what_the_unit_exports(self) -> None:
         self.succeed("promtool", "test", "rules", EXAMPLES / "prometheus/alerts.test.yml")
         self.succeed("dlock", "run", "--once-each", "month", "--zone", "Europe/Berlin", "monthly-report", "--", "true")
+        self.assertEqual(self.start("dlock", "run", "--once-each", "day", "--at-least-once", "report", "--", "false").wait(60), 1)
         unit = (EXAMPLES / "systemd/dlock-metrics.service").read_text()
         (line,) = re.findall(r"^ExecStart=(.*)$", unit, re.MULTILINE)
         self.succeed(*shlex.split(line))
@@ -136,10 +137,11 @@ class Deployments(Case):
         for schema, file in [("github-workflows", "ci/github.yml"), ("gitlab-ci", "ci/gitlab.yml")]:
             self.succeed(TOOLS / "check-jsonschema", "--builtin-schema", f"vendor.{schema}", EXAMPLES / file)
         self.environment |= {"GITHUB_WORKFLOW": "deploy", "GITHUB_RUN_ID": "7", "CI_PIPELINE_URL": "pipelines/7"}
-        for number, deploys in [("7", True), ("6", False)]:
-            self.environment |= {"GITHUB_RUN_NUMBER": number, "CI_PIPELINE_ID": number}
-            self.assertEqual(self.runs("sh", "-c", load("ci/github.yml")["jobs"]["deploy"]["steps"][-1]["run"]), deploys)
-            self.assertEqual(self.runs("sh", "-c", load("ci/gitlab.yml")["deploy"]["script"][0]), deploys)
+        for line in [load("ci/github.yml")["jobs"]["deploy"]["steps"][-1]["run"], load("ci/gitlab.yml")["deploy"]["script"][0]]:
+            self.environment |= {"GITHUB_RUN_NUMBER": "7", "CI_PIPELINE_ID": "7"}
+            self.assertTrue(self.runs("sh", "-c", line))
+            self.environment |= {"GITHUB_RUN_NUMBER": "6", "CI_PIPELINE_ID": "6"}
+            self.assertEqual(self.start("sh", "-c", line).wait(60), 75)
 
     def start(self, *words: object) -> subprocess.Popen[bytes]:
         """Starts a command in a process group of its own, which ends with the test."""

@@ -12,7 +12,7 @@ struct HistoryCommand: AsyncParsableCommand {
               dlock run --record deploy -- ./deploy.sh
               dlock history deploy
 
-            Shows the last ten runs with --record, the oldest first.
+            Shows the last ten attempts of a job, or runs with --record, the oldest first.
             """
     )
 
@@ -38,7 +38,7 @@ struct HistoryCommand: AsyncParsableCommand {
             Console.line(JSONValue.array(records.map { JSONValue($0) }).document)
         } else if records.isEmpty {
             let part = resource.map { "the resource \($0) of " } ?? ""
-            Console.error("\(part)\"\(name)\" has no history; only runs with --record are recorded")
+            Console.error("\(part)\"\(name)\" has no history; only jobs and runs with --record are recorded")
         } else {
             HistoryTable(records: records).lines.forEach(Console.line)
         }

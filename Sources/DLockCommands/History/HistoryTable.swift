@@ -6,11 +6,13 @@ struct HistoryTable {
 
     var lines: [String] {
         let isPool = records.contains { $0.resource != nil }
+        let isJob = records.contains { $0.slot != nil }
         let columns = [
             column("START") { $0.began.localLogText },
+            isJob ? column("FOR") { $0.slot.map { printable($0) } } : nil,
             column("WAIT") { $0.waited?.ageText },
             column("DURATION") { $0.duration?.ageText },
-            column("OUTCOME") { Self.text($0.outcome) + ($0.wasReplaced ? ", replaced" : "") },
+            column("OUTCOME") { $0.outcome.text + ($0.wasReplaced ? ", replaced" : "") },
             isPool ? column("RESOURCE") { $0.resource.map { printable($0) } } : nil,
             column("TOKEN") { $0.token.description },
             ["HOLDER"] + records.map(\.holder.description),
@@ -22,15 +24,5 @@ struct HistoryTable {
         let cells = [title] + records.map { cell($0) ?? "-" }
         let width = cells.map(\.width).max() ?? 0
         return cells.map { $0 + String(repeating: " ", count: width - $0.width) }
-    }
-
-    private static func text(_ outcome: HoldRecord.Outcome) -> String {
-        switch outcome {
-        case .running: "running"
-        case .ended(let code): "exit code \(code)"
-        case .lost: "lost the lock"
-        case .heldTooLong: "held too long"
-        case .interrupted: "interrupted"
-        }
     }
 }

@@ -3,9 +3,15 @@ import DistributedLocks
 /// The JSON that the commands print with `--json`: the state of locks, leases, histories and jobs. A member whose value
 /// is `nil` is left out, and ages are counted up to `now`.
 extension JSONValue {
-    /// The state of one lock. `lastRun` is the last run of a run-once job under it, and `sequence` the highest
+    /// The state of one lock. `lastRun` and `lastFailure` are those of a job under it, and `sequence` is the highest
     /// `--sequence` that has started; the caller passes them if it has read them.
-    init(_ status: LockStatus, now: UnixTime, lastRun: OnceRun? = nil, sequence: UInt64? = nil) {
+    init(
+        _ status: LockStatus,
+        now: UnixTime,
+        lastRun: OnceRun? = nil,
+        lastFailure: HoldRecord? = nil,
+        sequence: UInt64? = nil
+    ) {
         self = .object([
             "name": .string(status.name.text),
             "name_bytes": JSONValue(bytesOf: status.name),
@@ -14,6 +20,7 @@ extension JSONValue {
             "waiters": .array(status.waiters.map { JSONValue($0, now: now) }),
             "server": status.server.map(JSONValue.string),
             "last_run": lastRun.map { JSONValue($0) },
+            "last_failure": lastFailure.map { JSONValue($0) },
             "sequence": sequence.map(JSONValue.unsigned),
         ])
     }
@@ -61,7 +68,7 @@ extension JSONValue {
         ])
     }
 
-    /// An entry of the history that `--record` keeps: one run under the lock.
+    /// An entry of the history: one attempt of a job, or one run with `--record`.
     init(_ record: HoldRecord) {
         let (state, code): (String, Int32?) =
             switch record.outcome {
@@ -73,6 +80,7 @@ extension JSONValue {
             }
         let members = Self.members([
             "resource": record.resource.map(JSONValue.string),
+            "slot": record.slot.map(JSONValue.string),
             "token": .unsigned(record.token.rawValue),
             "waiting_seconds": record.waited.map(Self.seconds),
             "began": .string(record.began.description),
@@ -99,6 +107,7 @@ extension JSONValue {
             "slot": .string(run.slot.description),
             "began": .string(run.began.description),
             "state": .string(state),
+            "failed": .boolean(run.hasFailed),
             "ended": run.end.map { .string($0.time.description) },
             "exit_code": run.end.map { .integer(Int64($0.code)) },
         ])

@@ -18,7 +18,7 @@ struct StatusText {
         guard !status.isIdle else { return ["\(name): \(state)"] }
         let holders = status.holders.map { holder in
             let resource = holder.resource.map { "\(style.bold(printable($0))): " } ?? ""
-            return line("  \(resource)\(style.yellow("held by")) ", holder, age(holder.holder.timeHeld(at: now)))
+            return line("  \(resource)\(style.yellow("held by")) ", holder, heldAge(holder.holder))
         }
         let waiters = status.waiters.enumerated().map { place, waiter in
             let age = age(waiter.holder.timeWaited(at: now))
@@ -77,6 +77,13 @@ struct StatusText {
         "  \(run.isUnderWay ? style.yellow("running") : style.dim("last run")) \(printable(Self.run(run)))"
     }
 
+    /// `last failure for v42, by web-3 (pid 8123) at 2026-12-22 14:05; exit code 3 after 75 s`.
+    func line(failure: HoldRecord) -> String {
+        let outcome = failure.outcome.text + (failure.duration.map { " after \($0.ageText)" } ?? "")
+        let text = "for \(failure.slot ?? ""), by \(failure.holder) at \(failure.began.localText); \(outcome)"
+        return "  \(style.yellow("last failure")) \(printable(text))"
+    }
+
     func line(sequence: UInt64) -> String { "  \(style.dim("highest sequence started:")) \(sequence)" }
 
     /// A run in a slot, to follow a verb: `for v42, by web-3 (pid 8123) at 2026-12-22 14:05; exit code 3 after 75 s`.
@@ -84,7 +91,7 @@ struct StatusText {
         let slot =
             switch run.slot {
             case .named(let name): "for \(name)"
-            case .period(let start): "for the period from \(start.localText)"
+            case .period: "for the period from \(run.slotText)"
             }
         // Later runs have replaced the data of the process.
         let holder = run.holder == Holder() ? "" : ", by \(run.holder)"
@@ -100,7 +107,7 @@ struct StatusText {
 
     /// A holder, and how long it has held the lock: `web-3 (pid 8123) for 12 s`.
     func holder(_ holder: Holder) -> String {
-        printable(holder.description) + age(holder.timeHeld(at: now)) + remarks(on: holder)
+        printable(holder.description) + heldAge(holder) + remarks(on: holder)
     }
 
     /// What the waiter of a pool needs: `, wants 2 of 0,1,2,3`.
@@ -141,6 +148,14 @@ struct StatusText {
     /// The text, cut to the room that the rest of its line leaves.
     private func fit(_ text: String, beside rest: String) -> String {
         columns.map { text.fitting(columns: max(8, $0 - rest.width)) } ?? text
+    }
+
+    /// ZooKeeper knows only when a holder began to wait.
+    private func heldAge(_ holder: Holder) -> String {
+        guard holder.heldSince == nil, let most = holder.timeWaited(at: now) else {
+            return age(holder.timeHeld(at: now))
+        }
+        return " for at most \(most.ageText)"
     }
 
     private func age(_ duration: Duration?) -> String {

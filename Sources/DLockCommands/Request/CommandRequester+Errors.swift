@@ -13,7 +13,7 @@ extension CommandRequester {
         // A run with a higher `--sequence` has made this one obsolete.
         case let error as SupersededError:
             if !request.quiet { error.report() }
-            return request.sequence.exitCode ?? 0
+            return request.sequence.exitCode ?? (error.hasSteppedAside ? 0 : DLockExit.conflict)
         default:
             Console.error("\(error)")
             return (error as? any ExitingError)?.exitCode ?? 1
@@ -35,19 +35,11 @@ extension CommandRequester {
                 Console.error(error.description + (await leaseEnd(of: name)))
             }
         case .denied:
-            Console.error(error.description + passwordHint)
+            Console.error(error.description + (choice.passwordAdvice.map { "; \($0)" } ?? ""))
         default:
             Console.error(error.description)
         }
         return DLockExit.code(for: error, conflict: request.conflictExitCode)
-    }
-
-    /// Advice for a `dlock` that lacks the password, inside one that has reached the same store; otherwise empty.
-    private var passwordHint: String {
-        guard !nesting.outerHolds.isEmpty, let variable = choice.kind?.passwordVariable else { return "" }
-        let isInURL = choice.store.hasWrittenPassword || choice.text.contains("password-")
-        guard !isInURL, EnvironmentVariable.value(of: variable) == nil else { return "" }
-        return "; an enclosing dlock removes its password from \(variable) and DLOCK_STORE, so use ?password-file="
     }
 
     /// Reports a holder or waiter that has blocked the request for longer than `--alert-after`, even with `--quiet`.

@@ -87,12 +87,12 @@ extension RequestOption {
     ) { $1.sequence.number = try SequenceArguments.readNumber($0) }
     static let newestOnly = Self(
         "newest-only",
-        help: "Also step aside if a higher --sequence waits."
+        help: "Step aside, with 0, if a higher --sequence waits."
     ) { $1.sequence.newestOnly = true }
     static let supersededExitCode = Self(
         "superseded-exit-code",
         value: "code",
-        help: "The exit code of a superseded run. (default: 0)"
+        help: "The exit code of a superseded run. (default: 75)"
     ) { $1.sequence.exitCode = try number($0) }
     static let resetSequence = Self(
         "reset-sequence",

@@ -6,6 +6,9 @@ extension CommandRunner {
     var jobWaitOptions: OnceMarker.WaitOptions {
         var options = OnceMarker.WaitOptions()
         options.waitsForEnd = invocation.job.waitForEnd
+        // The holder may be a pod that was killed, and this start its retry.
+        options.watchesHolder = true
+        options.timeout = request.timeout
         options.onPeriodWait = { [name, quiet = request.quiet] time in
             guard !quiet, time > CommandRequester.silentWait else { return }
             Console.error("waiting \(time.ageText) for the next period of \"\(name)\" to begin")
@@ -38,9 +41,7 @@ extension CommandRunner {
             if !request.quiet { Console.error("\"\(name)\" is not marked as done: the command was asked to yield") }
             return
         }
-        // A command that got a signal to end has not done its work, even if it ended well.
-        let wasInterrupted = end.wasOrdered || signals.hasBeenAskedToEnd
-        let code = end.exit.exitCode == 0 && wasInterrupted ? DLockExit.lost : end.exit.exitCode
+        let code = code(ofJob: end)
         let outcome = await held.waitingForStore(to: "record the run of \"\(name)\"") {
             () -> Result<LockError?, any Error> in
             do { return .success(try await marker.end(due, code: code, lease)) } catch { return .failure(error) }
@@ -51,17 +52,26 @@ extension CommandRunner {
         Console.error("the end of the run of \"\(name)\" may not be recorded: \(failure)")
     }
 
+    /// The outcome of a job for its history.
+    func outcome(ofJob end: CommandEnd, _ held: HeldLocks) -> HoldRecord.Outcome {
+        if !end.wasProtected { return HoldRecord.Outcome(held.main?.state.lossReason ?? .expired) }
+        return invocation.job.atLeastOnce && end.wasAskedToYield ? .interrupted : .ended(code: code(ofJob: end))
+    }
+
+    /// A command that got a signal to end has not done its work, even if it ended well.
+    private func code(ofJob end: CommandEnd) -> Int32 {
+        let wasInterrupted = end.wasOrdered || signals.hasBeenAskedToEnd
+        return end.exit.exitCode == 0 && wasInterrupted ? DLockExit.lost : end.exit.exitCode
+    }
+
     /// Releases the locks, if any, and says that the slot has its run.
     ///
     /// - Returns: The exit code.
     func skip(after run: OnceRun, _ held: HeldLocks?) async -> Int32 {
         await held?.release()
-        if held == nil, run.isUnderWay {
-            await requester.nesting.warnOfSkip(request, in: service)
-            if await requester.alerts(of: name) { return DLockExit.conflict }
-        }
+        if held == nil, run.isUnderWay, await requester.alerts(of: name) { return DLockExit.conflict }
         let report = OnceReport(name: name, run: run)
         if !request.quiet { Console.error(report.text) }
-        return report.exitCode(waitsForEnd: invocation.job.waitForEnd, alreadyDone: invocation.job.alreadyDoneExitCode ?? 0)
+        return invocation.job.alreadyDoneExitCode ?? report.exitCode
     }
 }

@@ -1,12 +1,21 @@
 import DistributedLocks
 
-/// `dlock run --record`: writes the start and the outcome of a run to the lock's history in the store. A failed write
-/// causes only a warning, and never fails the run.
+/// Writes the start and the outcome of a job, or of a run with `--record`, to the lock's history in the store. A failed
+/// write causes only a warning, and never fails the run.
 extension CommandRunner {
-    /// Records the start of the run, whose lock was requested at `asked`. Returns `nil` without `--record`.
-    func beginRecord(_ leases: LeaseGroup, _ asked: LeaseClock.Instant) async -> HoldRecorder? {
-        guard invocation.record else { return nil }
-        let recorder = HoldRecorder(leases, of: service, asked: asked)
+    /// Records the start of the run, whose lock was requested at `asked`. Returns `nil` if it is not to be recorded.
+    func beginRecord(_ leases: LeaseGroup, _ asked: LeaseClock.Instant, of due: OnceMarker.DueRun? = nil) async
+        -> HoldRecorder?
+    {
+        guard invocation.record || due != nil else { return nil }
+        let recorded = invocation.record ? leases : LeaseGroup(leases: leases.leases.filter { $0.name == name })
+        let recorder = HoldRecorder(
+            recorded,
+            of: service,
+            asked: asked,
+            slot: due?.slotText,
+            isBesideWork: !invocation.record
+        )
         warn(ofRecord: await recorder.begin())
         return recorder
     }
@@ -37,6 +46,7 @@ extension CommandRunner {
     }
 
     func warn(ofRecord error: (any Error)?) {
-        if let error { Console.error("warning: the history of \"\(name)\" could not be written: \(error)") }
+        guard let error, invocation.record || !request.quiet else { return }
+        Console.error("warning: \(UsageWarning.attemptNotRecorded(name, reason: "\(error)"))")
     }
 }

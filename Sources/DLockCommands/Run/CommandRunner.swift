@@ -44,16 +44,13 @@ struct CommandRunner {
         self.invocation = invocation
         self.signals = signals
         let request = invocation.request
-        try invocation.warn()
+        invocation.warn()
         borrowed = invocation.leases.map { $0.lasting(request.ttl ?? $0.ttl) }
         if !borrowed.isEmpty { try request.checkStoreOfLease() }
         requester = try CommandRequester(request) { $0.label = invocation.holderLabel }
         passwordVariables = try request.passwordVariables
         candidacy = invocation.verb == .lead ? Candidacy(for: request.name, .inherited) : nil
-        let lock = requester.service.lock(request.name)
-        marker = try invocation.job.schedule.map { schedule in
-            try OnceMarker(lock, schedule, invocation.job.atLeastOnce ? .atLeastOnce : .atMostOnce, repeats: request.rerun)
-        }
+        marker = try invocation.job.marker(of: requester.service.lock(request.name), rerun: request.rerun)
     }
 
     /// Waits, runs the command and releases; errors have been printed on standard error when it returns.
@@ -81,7 +78,7 @@ struct CommandRunner {
             return (.exited(await skip(after: run, held)), .command)
         case .ready(let held, let due, let recorder):
             let end = try await work(under: held, due, recorder)
-            return await release(held, after: end, recorder)
+            return await release(held, after: end, due == nil ? recorder : nil)
         }
     }
 
@@ -98,7 +95,7 @@ struct CommandRunner {
         case .due(let due, let leases):
             let held = hold(leases)
             // First, since a crash after the mark costs the slot its run.
-            let recorder = await beginRecord(leases, asked)
+            let recorder = await beginRecord(leases, asked, of: due)
             do {
                 if let lease = held.main { try await marker.begin(due, lease) }
             } catch {
@@ -142,6 +139,8 @@ struct CommandRunner {
             recorder?.stop()
             if end.wasReplaced { recorder?.markReplaced() }
             try await mark(end, of: due, held)
+            // Under the lock, since a status would meanwhile report an attempt without an end as a failure.
+            if due != nil { await endRecord(recorder, as: outcome(ofJob: end, held)) }
             return end
         } catch {
             if !hasRun { await takeBackThroughOutage(due, held) }

@@ -45,7 +45,7 @@ struct Invocation: Sendable {
     }
 
     /// Warns of what may be a mistake, but may also be meant.
-    func warn() throws {
+    func warn() {
         warnOfSlot()
         guard !request.quiet else { return }
         if isNameMeantAsCommand { Console.error("warning: \(nameMistake)") }

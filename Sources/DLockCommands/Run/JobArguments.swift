@@ -31,6 +31,13 @@ struct JobArguments: Sendable {
         }
     }
 
+    /// Reads and writes the marks of the job; `nil` if the command is none. `rerun` is `--rerun`.
+    func marker(of lock: DistributedLock, rerun: Bool) throws(LockError) -> OnceMarker? {
+        guard let schedule = try schedule else { return nil }
+        let repeated = rerun || period != nil ? try schedule.rerun(of: period) : nil
+        return try OnceMarker(lock, schedule, atLeastOnce ? .atLeastOnce : .atMostOnce, rerun: repeated)
+    }
+
     /// Refuses options that contradict each other or the request.
     ///
     /// - Throws: `ValidationError`.
@@ -39,8 +46,12 @@ struct JobArguments: Sendable {
             throw ValidationError("\(scheduleOptions.prefix(2).joined(separator: " and ")) contradict each other")
         }
         guard zone == nil || onceEach != nil else { throw ValidationError("--zone needs --once-each") }
+        guard period == nil || oncePer != nil || onceEach != nil else {
+            throw ValidationError("--period needs the job's --once-each or --once-per; --rerun repeats a --slot")
+        }
         do {
-            if try schedule == nil {
+            _ = try schedule?.rerun(of: period)
+            if !isGiven {
                 let flags = [(atLeastOnce, RunOption.atLeastOnce), (waitForEnd, .waitForEnd)]
                 for (isGiven, flag) in flags where isGiven {
                     throw ValidationError("--\(flag.name) needs --once-each, --once-per or --slot")
@@ -57,6 +68,9 @@ struct JobArguments: Sendable {
         }
         guard !(waitForEnd && request.rerun) else {
             throw ValidationError("--wait-for-end and --rerun contradict each other")
+        }
+        guard !(waitForEnd && period != nil) else {
+            throw ValidationError("--wait-for-end and --period contradict each other")
         }
         guard (0...255).contains(alreadyDoneExitCode ?? 0) else {
             throw ValidationError("--already-done-exit-code must be between 0 and 255")

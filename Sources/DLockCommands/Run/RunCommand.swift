@@ -54,6 +54,7 @@ extension RunCommand {
         @Option(.zone) var zone: String?
         @Option(.oncePer) var oncePer: String?
         @Option(.slot) var slot: String?
+        @Option(.period) var period: String?
         @Flag(.atLeastOnce) var atLeastOnce = false
         @Flag(.waitForEnd) var waitForEnd = false
         @Flag(.rerun) var rerun = false

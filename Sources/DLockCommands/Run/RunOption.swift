@@ -13,7 +13,7 @@ extension RunOption {
             .ttl, .label, .quiet,
         ]
         let own = [
-            lease, yieldSignal, replaceable, onceEach, zone, oncePer, slot, atLeastOnce, alreadyDoneExitCode,
+            lease, yieldSignal, replaceable, onceEach, zone, oncePer, slot, period, atLeastOnce, alreadyDoneExitCode,
             waitForEnd, record, command,
         ]
         return all(request: request, limits: [.holdAtMost, .killAfter], own: own)
@@ -81,6 +81,11 @@ extension RunOption {
         value: "text",
         help: "Run only once for this text, such as a version."
     ) { $1.job.slot = $0 }
+    static let period = RunOption(
+        "period",
+        value: "date",
+        help: "Run or repeat this period, such as 2027-01-07."
+    ) { $1.job.period = $0 }
     static let atLeastOnce = RunOption(
         "at-least-once",
         help: "Retry a run that has failed or was interrupted."
@@ -88,13 +93,15 @@ extension RunOption {
     static let alreadyDoneExitCode = RunOption(
         "already-done-exit-code",
         value: "code",
-        help: "The exit code if it has already run. (default: 0)"
+        help: "The exit code of a skip (default: that of the run)."
     ) { $1.job.alreadyDoneExitCode = try number($0) }
     static let waitForEnd = RunOption(
         "wait-for-end",
-        help: "When running once: wait for a run on another machine, and exit with its code."
+        help: "Wait for a period's run on another machine."
     ) { $1.job.waitForEnd = true }
-    static let record = RunOption("record", help: "Record this run for 'dlock history'.") { $1.record = true }
+    static let record = RunOption("record", help: "Record this run for 'dlock history'. A job always is.") {
+        $1.record = true
+    }
     static let restart = RunOption(
         "restart",
         value: "policy",

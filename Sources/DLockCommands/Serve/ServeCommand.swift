@@ -69,7 +69,7 @@ struct ServeCommand: AsyncParsableCommand {
         let input = RequestInput(from: owner, pausingWhile: { output.isFull }, receive: session.receive)
         try await input.read(on: loop) {
             // `hello` must be the first event, so warnings are held back until it is sent.
-            output.send(.hello(lifetime: opened.store.capabilities.lifetime))
+            output.send(.hello)
             warnings.beginEvents()
         }
         warnings.endEvents()

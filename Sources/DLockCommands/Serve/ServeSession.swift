@@ -61,6 +61,8 @@ final class ServeSession: Sendable {
             open(id, lead)
         case .status(let id, let name):
             open(id) { try await ServedQuery(id: id, session: self).status(of: name) }
+        case .history(let id, let name):
+            open(id) { try await ServedQuery(id: id, session: self).history(of: name) }
         case .connect(let id, let timeout):
             open(id) { try await ServedQuery(id: id, session: self).connect(timeout: timeout) }
         case .release(let id, let outcome):

@@ -15,12 +15,14 @@ struct ServedJob {
     let start: LeaseClock.Instant
     let session: ServeSession
 
+    private var lock: DistributedLock {
+        session.service.lock(request.lock.name, options: LockOptions(ttl: request.lock.ttl, label: request.lock.label))
+    }
+
     /// Waits for the lock, if the job is due.
     func run() async throws -> RequestResult {
-        let options = LockOptions(ttl: request.lock.ttl, label: request.lock.label)
-        let lock = session.service.lock(request.lock.name, options: options)
-        let marker = try OnceMarker(lock, schedule, request.guarantee)
-        let timeout = try await session.turns.wait(for: turn, timeout: request.timeout, since: start)
+        let marker = try request.makeMarker(of: lock, schedule)
+        let timeout = try await session.turns.wait(for: turn, timeout: request.timeout(for: marker), since: start)
         session.turns.pass(turn)
         switch try await lock.awaitTurn(marker, timeout: timeout, options: waitOptions) {
         case .done(let run):
@@ -48,6 +50,7 @@ struct ServedJob {
             await takeBack(due, marker, lease)
             throw error
         }
+        let recorder = await lock.beginRecord(of: due, under: lease)
         var grant = ServeEvent.Grant(of: [lease])
         grant.periodStart = due.period.map { schedule.localText(of: $0.start) }
         grant.periodEnd = due.period.map { schedule.localText(of: $0.end) }
@@ -58,14 +61,19 @@ struct ServedJob {
             grant: grant,
             holdAtMost: request.holdAtMost,
             session: session,
-            ending: { hold in await finish(hold, due, marker, lease) }
+            ending: { hold in await finish(hold, due, marker, lease, recorder) }
         )
     }
 
     /// Records the outcome, and releases the lock. Returns the event `ended`.
-    private func finish(_ hold: ServedHold, _ due: OnceMarker.DueRun, _ marker: OnceMarker, _ lease: Lease) async
-        -> ServeEvent
-    {
+    private func finish(
+        _ hold: ServedHold,
+        _ due: OnceMarker.DueRun,
+        _ marker: OnceMarker,
+        _ lease: Lease,
+        _ recorder: HoldRecorder
+    ) async -> ServeEvent {
+        recorder.stop()
         // On files this task has begun on the thread that reads the input, which should not wait for the disk.
         await Task.yield()
         // In a cancelled task, a write of the mark waits for the store no longer than a release does.
@@ -73,8 +81,20 @@ struct ServedJob {
         let hasProtectedWork = hold.loss == nil && lease.state.isValid
         let outcome = hold.isReported ? session.outcome(of: id) : .notStarted
         let markError = await record(outcome, of: due, marker, lease)
+        await lock.endRecord(recorder, as: recorded(outcome, hasProtectedWork: hasProtectedWork, hold))
         let failure = markError.map { ServeFailure(notRecorded: $0, after: hold.loss) }
         return await hold.release(with: failure, hasProtectedWork: hasProtectedWork)
+    }
+
+    /// The outcome for the history; `nil` if there was no attempt.
+    private func recorded(_ outcome: RunOutcome?, hasProtectedWork: Bool, _ hold: ServedHold) -> HoldRecord.Outcome? {
+        switch outcome {
+        case .notStarted: nil
+        case nil: .interrupted
+        case _ where !hasProtectedWork: hold.loss?.reason == LossReason.heldTooLong.protocolWord ? .heldTooLong : .lost
+        case .succeeded: .ended(code: 0)
+        case .failed: .ended(code: 1)
+        }
     }
 
     /// Records the outcome in the job's mark. Returns an error if work that has succeeded could not be recorded, and

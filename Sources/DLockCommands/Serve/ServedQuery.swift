@@ -1,22 +1,30 @@
 import DistributedLocks
 
-/// One `status` or `connect` request of `dlock serve`, which a client in another language has sent. Neither holds a
-/// lock, so its only event is the final one, `ended`.
+/// One `status`, `history` or `connect` request of `dlock serve`, which a client in another language has sent. None
+/// holds a lock, so its only event is the final one, `ended`.
 struct ServedQuery {
     let id: Int64
     let session: ServeSession
 
     private var service: LockService { session.service }
 
-    /// Answers with the holders and waiters of a lock, and with the last run of a run-once job under it.
+    /// Answers with the holders and waiters of a lock, and with the last run and failure of a job under it.
     func status(of name: LockName) async throws -> ServeEvent {
         async let runRead = readLastRun(of: name)
+        // The history has another name, which the user of a plain lock need not be able to use.
+        async let failureRead = try? service.lock(name).lastFailure()
         let status = try await service.status(of: name)
-        let lastRun = await runRead
+        let (lastRun, failure) = await (runRead, failureRead)
         try Task.checkCancellation()
         if case .failure(let error) = lastRun { session.warn("the last run of \"\(name)\" cannot be read: \(error)") }
-        let json = JSONValue(status, now: WallClock.system.now, lastRun: try? lastRun.get())
+        let json = JSONValue(status, now: WallClock.system.now, lastRun: try? lastRun.get(), lastFailure: failure)
         return .answered(id: id, JSONValue.Member(name: "status", value: json.withTokensAsStrings))
+    }
+
+    /// Answers with the last attempts of a job, and the recorded holds of a lock.
+    func history(of name: LockName) async throws -> ServeEvent {
+        let json = JSONValue.array(try await service.history(of: name).map { JSONValue($0) })
+        return .answered(id: id, JSONValue.Member(name: "history", value: json.withTokensAsStrings))
     }
 
     /// Waits until the store is connected. A store without a server succeeds at once.

@@ -11,7 +11,12 @@ struct OnceRequest: Sendable {
     let lock: ExclusiveRequest
     let slots: Slots
     let guarantee: OnceGuarantee
+    /// `nil` for the default of the job.
     let timeout: Duration?
+    private let hasNoTimeout: Bool
+    private let isRerun: Bool
+    /// The period of a rerun.
+    private let period: String?
     let holdAtMost: Duration?
 
     init(_ fields: inout RequestFields) throws(LockError) {
@@ -19,8 +24,20 @@ struct OnceRequest: Sendable {
         slots = try Self.readSlots(&fields)
         guarantee = try Self.readGuarantee(&fields)
         timeout = try fields.duration("timeout_seconds")
+        hasNoTimeout = try fields.flag("no_timeout") ?? false
+        isRerun = try fields.flag("rerun") ?? false
+        period = try fields.string("period")
         holdAtMost = try fields.positiveDuration("hold_at_most_seconds")
+        if hasNoTimeout, timeout != nil { throw .invalid(#""no_timeout" and "timeout_seconds" contradict each other"#) }
+        if period != nil, !isRerun { throw .invalid(#""period" needs "rerun""#) }
     }
+
+    func makeMarker(of lock: DistributedLock, _ schedule: OnceSchedule) throws(LockError) -> OnceMarker {
+        try OnceMarker(lock, schedule, guarantee, rerun: isRerun ? schedule.rerun(of: period) : nil)
+    }
+
+    /// How long the job waits for its lock; `nil` for no limit.
+    func timeout(for marker: OnceMarker) -> Duration? { hasNoTimeout ? nil : timeout ?? marker.defaultTimeout }
 
     /// Reads the system's time zone database for a period of the calendar.
     func makeSchedule() throws(LockError) -> OnceSchedule {

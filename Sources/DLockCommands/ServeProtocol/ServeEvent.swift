@@ -28,8 +28,8 @@ enum ServeEvent: Equatable, Sendable {
         let reason: LossReason
     }
 
-    /// The first line. `lifetime` is that of the store's leases.
-    case hello(lifetime: StoreCapabilities.Lifetime)
+    /// The first line.
+    case hello
     /// A job waits this long for its period, which its timeout does not limit.
     case waiting(id: Int64, Duration)
     case held(id: Int64, Grant, Deadline?)
@@ -73,8 +73,8 @@ enum ServeEvent: Equatable, Sendable {
         line.begin(event: name)
         if let id { line.add("id", id: id) }
         switch self {
-        case .hello(let lifetime):
-            for member in Self.hello(lifetime: lifetime) { line.add(member) }
+        case .hello:
+            for member in Self.greeting { line.add(member) }
         case .waiting(_, let time):
             line.add("seconds", seconds: time / .seconds(1))
         case .held(_, let grant, let deadline):
@@ -99,15 +99,10 @@ enum ServeEvent: Equatable, Sendable {
         line.end()
     }
 
-    private static func hello(lifetime: StoreCapabilities.Lifetime) -> [JSONValue.Member] {
-        var sessionSeconds: JSONValue?
-        if case .session(let timeout) = lifetime {
-            sessionSeconds = .integer(Int64((timeout / .seconds(1)).rounded(.up)))
-        }
-        return JSONValue.members([
+    private static var greeting: [JSONValue.Member] {
+        JSONValue.members([
             "protocol": .integer(1),
             "version": .string(VersionText.version),
-            "session_seconds": sessionSeconds,
             "ops": .array(ServeRequest.Operation.allCases.map { .string($0.rawValue) }),
         ])
     }

@@ -12,6 +12,10 @@ struct ServeFailure: Equatable, Sendable {
     private(set) var urlProblem: String?
 
     init(_ error: any Error) {
+        if let error = error as? JobFailedError {
+            (kind, message) = ("job_failed", error.description)
+            return
+        }
         let lockError = error as? LockError ?? .invalid("\(error)")
         kind = lockError.protocolWord
         message = lockError.description

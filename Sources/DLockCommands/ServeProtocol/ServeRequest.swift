@@ -11,6 +11,7 @@ enum ServeRequest: Sendable {
     /// Campaigns for one term of leadership.
     case lead(id: Int64, ExclusiveRequest)
     case status(id: Int64, LockName)
+    case history(id: Int64, LockName)
     case connect(id: Int64, timeout: Duration?)
     /// Ends the open request `id`, whether it waits or holds. For `once`, the outcome says how the job went.
     case release(id: Int64, RunOutcome?)
@@ -21,7 +22,7 @@ enum ServeRequest: Sendable {
 
     /// The values of the field `op`.
     enum Operation: String, CaseIterable {
-        case acquire, release, clock, once, lead, status, connect
+        case acquire, release, clock, once, lead, status, connect, history
     }
 
     /// Whether opening the request reads the system's time zone database, which can block.
@@ -71,6 +72,7 @@ enum ServeRequest: Sendable {
         case .once: return try .once(id: open(), OnceRequest(&fields))
         case .lead: return try .lead(id: open(), ExclusiveRequest(&fields))
         case .status: return try .status(id: open(), fields.singleName())
+        case .history: return try .history(id: open(), fields.singleName())
         case .connect: return try .connect(id: open(), timeout: fields.duration("timeout_seconds"))
         case .release: return try .release(id: fields.id(), fields.outcome())
         case .clock: return try .clock(fields.clock())

@@ -74,16 +74,22 @@ struct StatusCommand: AsyncParsableCommand {
         // The notes are read beside the status. Their errors are shown only if that succeeds.
         let runRead = Task { try await service.lock(name).lastRun() }
         let sequenceRead = Task { try await service.lock(name).highestSequence() }
+        let failureRead = Task { try await service.lock(name).lastFailure() }
         let status = try await service.status(of: name)
         let run = lastRun(from: await runRead.result)
-        let sequence = highestSequence(from: await sequenceRead.result)
+        let sequence = value(of: "the sequence number", from: await sequenceRead.result)
+        let failure = value(of: "the history", from: await failureRead.result)
         await service.close()
         let now = WallClock.system.now
         if output.format == .json {
-            Console.line(JSONValue(status, now: now, lastRun: run, sequence: sequence).document)
+            Console.line(JSONValue(status, now: now, lastRun: run, lastFailure: failure, sequence: sequence).document)
         } else {
             let text = StatusText(style: Style(forTerminal: Console.outputIsTerminal), now: now)
             (text.lines(status) + (run.map { [text.line($0)] } ?? [])).forEach(Console.line)
+            // The line of the last run may have said it already.
+            if let failure, run?.hasFailed != true || run?.slotText != failure.slot {
+                Console.line(text.line(failure: failure))
+            }
             if let sequence { Console.line(text.line(sequence: sequence)) }
         }
     }
@@ -100,14 +106,14 @@ struct StatusCommand: AsyncParsableCommand {
         }
     }
 
-    private func highestSequence(from read: Result<UInt64?, any Error>) -> UInt64? {
+    private func value<Value>(of note: String, from read: Result<Value?, any Error>) -> Value? {
         do {
             return try read.get()
         } catch LockError.unsupported, LockError.invalid, LockError.denied {
             // It has a longer name, which the user of a plain lock need not be able to use.
             return nil
         } catch {
-            Console.error("cannot read the sequence number: \(error)")
+            Console.error("cannot read \(note): \(error)")
             return nil
         }
     }

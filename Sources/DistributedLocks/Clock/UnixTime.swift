@@ -43,9 +43,18 @@ extension UnixTime: CustomStringConvertible {
 
     /// For example `2026-01-31T13:00:00.123+01:00`.
     func text(minutesFromUTC offset: Int64) -> String {
-        let sign = offset < 0 ? "-" : "+"
-        let zone = "\(sign)\(padded(abs(offset) / 60, 2)):\(padded(abs(offset) % 60, 2))"
-        return civilText(ofMilliseconds: milliseconds + offset * 60_000) + zone
+        civilText(ofMilliseconds: milliseconds + offset * 60_000) + zoneText(minutesFromUTC: offset)
+    }
+
+    /// The same without seconds that are zero, for example `2026-01-31T13:00+01:00`.
+    func shortText(minutesFromUTC offset: Int64) -> String {
+        var text = civilText(ofMilliseconds: milliseconds + offset * 60_000)[...]
+        if let zeros = [":00.000", ".000"].first(where: text.hasSuffix) { text.removeLast(zeros.count) }
+        return text + zoneText(minutesFromUTC: offset)
+    }
+
+    private func zoneText(minutesFromUTC offset: Int64) -> String {
+        "\(offset < 0 ? "-" : "+")\(padded(abs(offset) / 60, 2)):\(padded(abs(offset) % 60, 2))"
     }
 
     private var milliseconds: Int64 { microseconds.floored(by: 1_000) }

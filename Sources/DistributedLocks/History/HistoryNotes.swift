@@ -19,6 +19,8 @@ struct HistoryNotes: Sendable {
         }
     }
 
+    func hasHead() async throws -> Bool { try await !head.read().isEmpty }
+
     func records() async throws -> [HoldRecord] {
         let first = try await read()
         guard first.contains(where: { $0.outcome == .running }) else { return first }

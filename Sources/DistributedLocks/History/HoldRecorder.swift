@@ -26,16 +26,33 @@ package final class HoldRecorder: Sendable {
 
     /// How long a call waits, unless it follows a queue that moves.
     private static let timeout = Duration.seconds(5)
+    /// How long the end of work waits for a record that its user has not asked for.
+    private static let shortTimeout = Duration.seconds(1)
     /// How many histories are written at a time.
     private static let width = 16
 
     private let service: LockService
     private let leases: LeaseGroup
     private let entries: [Entry]
+    private let isBesideWork: Bool
     private let state: Mutex<State>
 
-    /// `asked` is when the request began, if the caller knows that better than the leases.
-    package init(_ held: LeaseGroup, of service: LockService, asked: LeaseClock.Instant? = nil) {
+    /// Makes a recorder.
+    ///
+    /// - Parameters:
+    ///   - held: The leases of the work.
+    ///   - service: Their service.
+    ///   - asked: When the request began, if the caller knows that better than the leases.
+    ///   - slot: The slot of a job.
+    ///   - isBesideWork: Whether the work's start never waits for its record, and its end at most for a second. A write
+    ///     that takes longer continues until the service closes.
+    package init(
+        _ held: LeaseGroup,
+        of service: LockService,
+        asked: LeaseClock.Instant? = nil,
+        slot: String? = nil,
+        isBesideWork: Bool = false
+    ) {
         let all = LeaseGroup(leases: held.leases + held.leases.compactMap(\.entry))
         let (id, waited) = (service.configuration.random.next(), Self.wait(for: all, service, asked))
         func entry(_ claim: Lease, _ lease: Lease, _ resources: [HeldResource<Lease>]) -> Entry {
@@ -44,6 +61,7 @@ package final class HoldRecorder: Sendable {
             let record = HoldRecord(
                 holder: holder,
                 resource: resources.isEmpty ? nil : resources.map(\.name).joined(separator: ","),
+                slot: slot,
                 token: lease.fencingToken,
                 waited: waited,
                 began: UnixTime(microseconds: 0),
@@ -58,6 +76,7 @@ package final class HoldRecorder: Sendable {
         let pools = resources.groups(by: \.entry.name).map { entry($0[0].entry, $0[0].lease, $0) }
         entries = locks + pools + resources.map { entry($0.lease, $0.lease, [$0]) }
         (self.service, leases) = (service, all)
+        self.isBesideWork = isBesideWork
         state = Mutex(State(start: service.clock.now))
     }
 
@@ -77,6 +96,7 @@ package final class HoldRecorder: Sendable {
     package func begin() async -> (any Error)? {
         defer { state.withLock { $0.start = service.clock.now } }
         let write = startWriting(.running)
+        if isBesideWork { return nil }
         await wait(for: write, atMost: Self.timeout)
         return write.failure.current ?? nil
     }
@@ -112,12 +132,15 @@ package final class HoldRecorder: Sendable {
         state.withLock { _ = $0.written.insert(name) }
     }
 
-    /// Begins to change each history, also in a cancelled task. This replaces a write that is still under way.
+    /// Begins to change each history, also in a cancelled task. This replaces a write that is still under way, or
+    /// follows it beside work, where there is no time to clean up after a cancellation.
     private func start(_ change: @escaping @Sendable (Entry) -> HistoryChange) -> Write {
         let failure = Latch<(any Error)?>()
         let earlier = state.withLock { $0.lastWrite }
-        earlier?.cancel()
+        if !isBesideWork { earlier?.cancel() }
         let task = Task.begun(on: service.configuration.taskExecutor) { [self] in
+            // This task has begun on the thread of the work, and a folder would be written there.
+            if isBesideWork { await Task.yield() }
             // A batch must not have two changes of one record.
             _ = await earlier?.result
             var first: (any Error)?
@@ -138,9 +161,13 @@ package final class HoldRecorder: Sendable {
     }
 
     private func finish(_ write: Write, within longest: Duration) async -> (any Error)? {
-        defer { write.task.cancel() }
         let start = service.clock.now
-        await wait(for: write, atMost: longest)
+        if isBesideWork {
+            _ = await service.keeper.value(of: write.failure, until: start.advanced(by: Self.shortTimeout))
+        } else {
+            await wait(for: write, atMost: longest)
+        }
+        defer { if !isBesideWork { write.task.cancel() } }
         if let result = write.failure.current { return result }
         return WriteTimeout(store: service.store.label, timeout: start.duration(to: service.clock.now))
     }

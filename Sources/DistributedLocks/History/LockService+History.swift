@@ -51,7 +51,7 @@ extension LockService {
         }
     }
 
-    /// The last ten recorded holds of a lock, election or pool, the oldest first.
+    /// The last ten attempts of a job, or recorded holds of a lock, election or pool, the oldest first.
     ///
     /// - Parameters:
     ///   - name: The name.

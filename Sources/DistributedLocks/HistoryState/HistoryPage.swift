@@ -63,7 +63,9 @@ extension HistoryPage {
         ]
         let start = fields.map { ($0 ?? "") + "\t" }.joined()
         // Earlier versions ignore the fields after the label.
-        let end = record.wasReplaced ? "\t" + replacedWord : ""
+        var end = record.wasReplaced ? "\t" + replacedWord : ""
+        // A job is never replaced, and has no resource or sequence number, which leaves room for its slot.
+        if let slot = record.slot { end = "\t\t" + field(slot, limit: 64) }
         return start + field(holder.label, limit: longestLine - start.utf8.count - end.utf8.count) + end
     }
 
@@ -97,6 +99,7 @@ extension HistoryPage {
         return HoldRecord(
             holder: holder,
             resource: text(11),
+            slot: fields.count > 14 ? text(14) : nil,
             token: FencingToken(rawValue: token),
             waited: time(4),
             began: UnixTime(microseconds: began),

@@ -22,6 +22,9 @@ public struct HoldRecord: Hashable, Sendable {
     public internal(set) var holder: Holder
     /// For a pool of named resources, such as GPUs: those that were held, joined by commas.
     public internal(set) var resource: String?
+    /// For an attempt of a job: the name of its slot, or the start of its period with the offset of the job's zone, such
+    /// as `2027-01-07T00:00+01:00`.
+    public internal(set) var slot: String?
     /// The fencing token; that of the first resource if there are several.
     public internal(set) var token: FencingToken
     /// How long the holder waited for the lock; `nil` under a detached lease, which no process holds.

@@ -23,6 +23,8 @@ struct SideNote: Sendable {
     private let outlastsClosing: Bool
     /// See ``DurableWrite``.
     private let isDurable: Bool
+    /// What it means for the user if a durable write can be neither confirmed nor undone.
+    var uncertainty: String?
 
     private var store: any LockStore { service.store }
 
@@ -37,7 +39,9 @@ struct SideNote: Sendable {
             throw .unsupported(store: service.store.label, feature: "sequences and histories, which need notes")
         }
         guard let name = try? LockName(bytes: lock.bytes + ":dlock-\(word)".utf8) else {
-            throw .invalid("the name \"\(excerpt(lock.text))\" is too long for a sequence or a history; shorten it")
+            throw .invalid(
+                "the name \"\(excerpt(lock.text))\" is too long for a sequence, a history or many slots; shorten it"
+            )
         }
         (self.service, self.name) = (service, name)
         self.outlastsClosing = outlastsClosing
@@ -91,7 +95,7 @@ struct SideNote: Sendable {
             // In a task of its own, since the error may be a cancellation.
             let undoing = Task.begun(on: service.configuration.taskExecutor) { await undo(to: former, under: claim) }
             guard (try? await undoing.value) != true, let error = error as? LockError else { throw error }
-            throw error.adding("the number may be stored, though its work has not begun")
+            throw uncertainty.map(error.adding) ?? error
         }
     }
 

@@ -2,19 +2,19 @@ import Synchronization
 
 /// A use that is allowed, but most likely does not do what the program expects.
 package enum UsageWarning: Hashable, Sendable {
-    /// A named slot makes the lock forget one that has run a short time ago.
-    case slotDisplaced(LockName, age: Duration)
     /// A request without a timeout waits for the `dlock` that has started this process.
     case waitsForEnclosingHold(LockName)
-    /// A job is skipped because that `dlock` has its lock.
-    case skippedForEnclosingHold(LockName)
     /// An at-most-once job is skipped for a run of its former schedule.
     case skippedForFormerSchedule(LockName)
+    /// An at-most-once job is skipped, and the run of its period has failed.
+    case skippedForFailedRun(LockName, OnceRun)
+    /// The history may lack an attempt of a job, or its end.
+    case attemptNotRecorded(LockName, reason: String)
 
     var name: LockName {
         switch self {
-        case .slotDisplaced(let name, _), .waitsForEnclosingHold(let name), .skippedForEnclosingHold(let name),
-            .skippedForFormerSchedule(let name):
+        case .waitsForEnclosingHold(let name), .skippedForFormerSchedule(let name), .skippedForFailedRun(let name, _),
+            .attemptNotRecorded(let name, _):
             name
         }
     }
@@ -23,18 +23,18 @@ package enum UsageWarning: Hashable, Sendable {
 extension UsageWarning: CustomStringConvertible {
     package var description: String {
         switch self {
-        case .slotDisplaced(let name, let age):
-            """
-            "\(name)" remembers only its last \(OnceNote.mostEarlier + 1) slots, so one that ran \(age.ageText) ago \
-            can now run again. Slots are no idempotency keys: record those in your own database
-            """
         case .waitsForEnclosingHold(let name):
             """
             an enclosing dlock holds "\(name)" until its command ends, so this request may wait forever; take the \
             lock only once
             """
-        case .skippedForEnclosingHold(let name):
-            "the job \"\(name)\" is skipped, since an enclosing dlock holds its lock; take the lock only once"
+        case .skippedForFailedRun(let name, let run):
+            """
+            the job "\(name)" is skipped, though its run for \(printable(run.slotText)) has \(run.failureText); repeat \
+            it with rerun, or make the job run at least once
+            """
+        case .attemptNotRecorded(let name, let reason):
+            "the history of \"\(name)\" could not be written: \(reason)"
         case .skippedForFormerSchedule(let name):
             """
             the job "\(name)" is skipped, since its schedule has changed, and its last run counts for this period \
@@ -47,10 +47,11 @@ extension UsageWarning: CustomStringConvertible {
 /// Remembers which ``UsageWarning``s have been given, so that a program that polls does not flood its log.
 package final class GivenWarnings: Sendable {
     private enum Topic: Hashable {
-        case displacedSlot
         case enclosingHold
         /// Each job can lose a run, so each gets its warning.
         case formerSchedule(LockName)
+        case failedRun(LockName, OnceSlot)
+        case history(LockName)
     }
 
     static let ofProcess = GivenWarnings()
@@ -74,9 +75,10 @@ package final class GivenWarnings: Sendable {
 
     private static func topic(of warning: UsageWarning) -> Topic {
         switch warning {
-        case .slotDisplaced: .displacedSlot
-        case .waitsForEnclosingHold, .skippedForEnclosingHold: .enclosingHold
+        case .waitsForEnclosingHold: .enclosingHold
         case .skippedForFormerSchedule(let name): .formerSchedule(name)
+        case .skippedForFailedRun(let name, let run): .failedRun(name, run.slot)
+        case .attemptNotRecorded(let name, _): .history(name)
         }
     }
 }

@@ -10,23 +10,19 @@ extension DistributedLock {
     }
 
     /// Waits for the period and acquires the lock, unless the slot has its run. Warns of a skip that is not as meant.
+    ///
+    /// - Throws: ``JobFailedError``, and as ``OnceMarker/awaitTurn(_:acquire:)``.
     package func awaitTurn(
         _ marker: OnceMarker,
         timeout: Duration?,
         options: OnceMarker.WaitOptions = OnceMarker.WaitOptions(),
         onQueued: (@Sendable (Contention) -> Void)? = nil
     ) async throws -> JobTurn {
-        let turn: OnceMarker.Turn
-        do {
-            turn = try await marker.awaitTurn(options) { waited in
-                let limit = service.waitLimit(timeout: timeout.map { $0 - waited })
-                // `holdAtLeast` applies only to work, so the lease is handed out when the work begins.
-                let lease = try await service.acquire(self, waitLimit: limit, onQueued: onQueued, isHandedOut: false)
-                return LeaseGroup(leases: [lease])
-            }
-        } catch let error as LockError where error.isConflict {
-            await service.warnIfEnclosed(self, .skippedForEnclosingHold(name))
-            throw error
+        let turn = try await marker.awaitTurn(options) { waited in
+            let limit = service.waitLimit(timeout: timeout.map { $0 - waited })
+            // `holdAtLeast` applies only to work, so the lease is handed out when the work begins.
+            let lease = try await service.acquire(self, waitLimit: limit, onQueued: onQueued, isHandedOut: false)
+            return LeaseGroup(leases: [lease])
         }
         switch turn {
         case .due(let due, let held):
@@ -34,9 +30,26 @@ extension DistributedLock {
         case .done(let run, let held):
             await held?.release()
             if run.isOfFormerSchedule { service.warnOnce(.skippedForFormerSchedule(name)) }
-            if run.isUnderWay { await service.warnIfEnclosed(self, .skippedForEnclosingHold(name)) }
+            guard run.hasFailed else { return .done(run) }
+            if marker.reportsOnlySuccess { throw JobFailedError(name: name, run: run) }
+            // A service has logged the failure where it happened.
+            if marker.scheduledRun == nil { service.warnOnce(.skippedForFailedRun(name, run)) }
             return .done(run)
         }
+    }
+
+    /// Begins to write an attempt into the history, beside its work.
+    package func beginRecord(of due: OnceMarker.DueRun, under lease: Lease) async -> HoldRecorder {
+        let recorder = HoldRecorder(LeaseGroup(leases: [lease]), of: service, slot: due.slotText, isBesideWork: true)
+        _ = await recorder.begin()
+        return recorder
+    }
+
+    /// Ends the record of an attempt; removes it if `outcome` is `nil`. Call it under the lock, since a record without
+    /// an end looks interrupted once the lock is free.
+    package func endRecord(_ recorder: HoldRecorder, as outcome: HoldRecord.Outcome?) async {
+        let error = if let outcome { await recorder.end(outcome) } else { await recorder.discard() }
+        if let error { service.warnOnce(.attemptNotRecorded(name, reason: "\(error)")) }
     }
 
     /// Runs `body`, and records the run. Releases the lease in every case.
@@ -51,15 +64,26 @@ extension DistributedLock {
         do {
             return try await ScopedHold(lease, form: .job).run { lease in
                 try await marker.beginOrTakeBack(due, lease)
-                let value: Value
+                let recorder = await beginRecord(of: due, under: lease)
+                let result: Result<Value, any Error>
                 do {
-                    value = try await body(lease, due)
+                    result = .success(try await body(lease, due))
                 } catch {
-                    _ = try? await marker.end(due, code: 1, lease)
-                    throw error
+                    result = .failure(error)
                 }
+                recorder.stop()
                 let wasValid = lease.state.isValid
-                try await marker.end(due, code: 0, lease)
+                let code: Int32 = if case .success = result { 0 } else { 1 }
+                let outcome = lease.lossOfProtection.map(HoldRecord.Outcome.init) ?? .ended(code: code)
+                var markError: (any Error)?
+                do {
+                    try await marker.end(due, code: code, lease)
+                } catch {
+                    markError = error
+                }
+                await endRecord(recorder, as: outcome)
+                let value = try result.get()
+                if let markError { throw markError }
                 if wasValid { finished.open(value) }
                 return value
             }

@@ -1,4 +1,10 @@
 extension DistributedLock {
+    /// The default timeout of `once` for a period: one lease and 5 s, so that a due job outlasts a holder that has died.
+    ///
+    /// It only stands for that time, which depends on the store and the lock. Do not calculate with it, or pass it to
+    /// any other call.
+    public static let oneLease = Duration.nanoseconds(-1_000_000_000_000_000_007)
+
     /// Runs `body` once in each period, over all machines. A call in a period that had its run does nothing.
     ///
     /// ```swift
@@ -14,7 +20,10 @@ extension DistributedLock {
     ///
     /// The body runs like that of ``withLock(timeout:_:)``: it is cancelled when the lease is lost, and the lock is
     /// released in every case. The lock is never re-entrant here: a task that holds it already gets
-    /// ``OnceResult/busy(_:)``. The body can neither release nor downgrade it, since the run is recorded under it.
+    /// ``LockError/invalid(_:)``. The body can neither release nor downgrade it, since the run is recorded under it.
+    ///
+    /// Each attempt is written to the lock's ``LockService/history(of:resource:)-(String,_)``, beside the body. That
+    /// delays the return by at most a second, and a failure is only logged.
     ///
     /// If the store is unreachable after the body, the write of its end is retried while the lease lasts. At-most-once
     /// work that has ended under a valid lease then returns its result, with a warning, and other clients see its run
@@ -26,11 +35,11 @@ extension DistributedLock {
     ///     least a week.
     ///   - start: When one of the periods begins; 1970-01-01 00:00 UTC by default, so that days begin at midnight UTC.
     ///   - guarantee: Whether interrupted work is skipped (the default) or retried.
-    ///   - timeout: How long to wait while another client holds the lock; zero by default, no timeout if `nil`. It
-    ///     limits neither the wait for the period nor the body.
+    ///   - timeout: How long to wait while another client holds the lock; one lease and 5 s by default, no timeout if
+    ///     `nil`. It limits neither the wait for the period nor the body.
     ///   - body: Receives the lease, with its fencing token.
     /// - Returns: Whether the body ran, with its result. If not, the run that the period has, or the client that holds
-    ///   the lock.
+    ///   the lock. A skip for a run that has failed (``OnceRun/hasFailed``) is also logged, once.
     /// - Throws: The errors of ``withLock(timeout:_:)``, except `busy` and `timedOut`. ``OnceMarkError`` if the work
     ///   was done and may be repeated. ``LockError/invalid(_:)`` for a lock that is not exclusive.
     ///   ``LockError/unsupported(store:feature:)`` for a store without ``StoreCapabilities/keepsNotes``.
@@ -41,7 +50,7 @@ extension DistributedLock {
         per period: Duration,
         from start: UnixTime = UnixTime(microseconds: 0),
         guarantee: OnceGuarantee = .atMostOnce,
-        timeout: Duration? = .zero,
+        timeout: Duration? = DistributedLock.oneLease,
         @_inheritActorContext _ body: sending @escaping @isolated(any) (Lease) async throws -> Value
     ) async throws -> OnceResult<Value> {
         try await once(OnceSchedule(every: period, from: start), guarantee, timeout: timeout) { lease, _ in
@@ -61,7 +70,7 @@ extension DistributedLock {
         per period: Duration,
         from start: UnixTime = UnixTime(microseconds: 0),
         guarantee: OnceGuarantee = .atMostOnce,
-        timeout: Duration? = .zero,
+        timeout: Duration? = DistributedLock.oneLease,
         @_inheritActorContext _ body: sending @escaping @isolated(any) (Lease, JobPeriod) async throws -> Value
     ) async throws -> OnceResult<Value> {
         try await once(OnceSchedule(every: period, from: start), guarantee, timeout: timeout) { lease, due in
@@ -92,7 +101,7 @@ extension DistributedLock {
         each period: CalendarPeriod,
         zone: String = "UTC",
         guarantee: OnceGuarantee = .atMostOnce,
-        timeout: Duration? = .zero,
+        timeout: Duration? = DistributedLock.oneLease,
         @_inheritActorContext _ body: sending @escaping @isolated(any) (Lease) async throws -> Value
     ) async throws -> OnceResult<Value> {
         try await once(OnceSchedule(each: period, zone: zone), guarantee, timeout: timeout) { lease, _ in
@@ -113,7 +122,7 @@ extension DistributedLock {
         each period: CalendarPeriod,
         zone: String = "UTC",
         guarantee: OnceGuarantee = .atMostOnce,
-        timeout: Duration? = .zero,
+        timeout: Duration? = DistributedLock.oneLease,
         @_inheritActorContext _ body: sending @escaping @isolated(any) (Lease, JobPeriod) async throws -> Value
     ) async throws -> OnceResult<Value> {
         try await once(OnceSchedule(each: period, zone: zone), guarantee, timeout: timeout) { lease, due in
@@ -128,22 +137,23 @@ extension DistributedLock {
     /// try await locks.lock("invoices").once(in: "2026-11") { lease in … }
     /// ```
     ///
-    /// The lock remembers the names of the last 13 slots, byte by byte, for at least two years. So machines may
-    /// alternate between two slots, for example around midnight. An older slot gets another run, so a slot is no
-    /// idempotency key. A warning is logged if a slot is forgotten within an hour of its run.
+    /// **It returns only if the work has succeeded**, here or elsewhere. So it waits for a run that is under way.
+    ///
+    /// The lock remembers the name of each slot, byte by byte, for at least two years, however many follow it.
     ///
     /// - Parameters:
     ///   - slot: One line of up to 256 bytes.
     ///   - guarantee: As for `once(per:)`.
-    ///   - timeout: As for `once(per:)`.
+    ///   - timeout: How long to wait for the lock, and for a run that is under way; no timeout by default.
     ///   - body: Receives the lease, with its fencing token.
-    /// - Returns: As for `once(per:)`.
-    /// - Throws: As for `once(per:)`.
+    /// - Returns: The result of the body, or the successful run that the slot has; never ``OnceResult/busy(_:)``.
+    /// - Throws: As for `once(per:)`, and also `busy` and `timedOut`. ``JobFailedError`` if the work runs at most once,
+    ///   and its run has failed; see ``rerun(in:guarantee:timeout:_:)``.
     @discardableResult
     public func once<Value: Sendable>(
         in slot: String,
         guarantee: OnceGuarantee = .atMostOnce,
-        timeout: Duration? = .zero,
+        timeout: Duration? = nil,
         @_inheritActorContext _ body: sending @escaping @isolated(any) (Lease) async throws -> Value
     ) async throws -> OnceResult<Value> {
         try await once(OnceSchedule(named: slot), guarantee, timeout: timeout) { lease, _ in try await body(lease) }
@@ -158,10 +168,10 @@ extension DistributedLock {
         let marker = try OnceMarker(self, schedule, guarantee)
         let turn: JobTurn
         do {
-            turn = try await awaitTurn(marker, timeout: timeout)
-        } catch LockError.busy(_, let contention) {
+            turn = try await awaitTurn(marker, timeout: timeout == Self.oneLease ? marker.defaultTimeout : timeout)
+        } catch LockError.busy(_, let contention) where !marker.reportsOnlySuccess {
             return .busy(contention)
-        } catch LockError.timedOut(_, _, let contention) {
+        } catch LockError.timedOut(_, _, let contention) where !marker.reportsOnlySuccess {
             return .busy(contention)
         }
         switch turn {
@@ -172,7 +182,7 @@ extension DistributedLock {
 }
 
 extension OnceMarker.DueRun {
-    fileprivate func requirePeriod() throws(LockError) -> JobPeriod {
+    func requirePeriod() throws(LockError) -> JobPeriod {
         guard let period else { throw .invalid("a named slot has no period") }
         return period
     }

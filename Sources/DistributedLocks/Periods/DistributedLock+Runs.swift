@@ -7,8 +7,8 @@ extension DistributedLock {
     /// The last run of work that runs once in a slot, in whatever state; see
     /// ``once(per:from:guarantee:timeout:_:)-5kf6a``.
     ///
-    /// Of at-least-once work, only successful runs are recorded. A run was interrupted if it is not under way and has
-    /// no end.
+    /// Of at-least-once work, only successful runs count here; see ``lastFailure()``. A run was interrupted if it is not
+    /// under way and has no end.
     ///
     /// - Returns: The run; `nil` if the store remembers none.
     /// - Throws: The errors of the store; ``LockError/storeFailed(store:reason:)`` if a newer version of this package
@@ -29,6 +29,16 @@ extension DistributedLock {
         return OnceNote(note.bytes)?.run.settled(isUnderWay: isUnderWay)
     }
 
+    /// The latest attempt of this job that has failed, lost its lock or was interrupted, among the last ten.
+    ///
+    /// - Throws: As ``LockService/history(of:resource:)-(String,_)``.
+    public func lastFailure() async throws -> HoldRecord? {
+        let notes = try HistoryNotes(of: name, service)
+        // Most locks have no history.
+        guard try await notes.hasHead() else { return nil }
+        return try await notes.records().last { $0.slot != nil && ![.running, .ended(code: 0)].contains($0.outcome) }
+    }
+
     /// Forgets all runs of work that runs once in a slot, so that the current slot gets another one: for example if the
     /// clock of the store was far ahead during the last run.
     ///
@@ -38,6 +48,8 @@ extension DistributedLock {
         try service.checkNotes()
         let store = service.store
         try await withLock(timeout: timeout) { lease in
+            let mark = try await OnceNote(store.note(of: name).bytes)
+            if mark?.isFull == true { try await SlotArchive(lock: self).forget() }
             // An empty note has no runs. The write is refused if the lock is no longer held.
             guard try await store.writeNote([], under: lease.record.claim, keptFor: .seconds(1)) else {
                 throw LockError.lost(lease.name, lease.state.lossReason ?? .removed)

@@ -8,7 +8,7 @@ public struct JobPeriod: Sendable {
     /// The start of the next period.
     public let end: UnixTime
     /// The offset of the job's time zone at ``start``.
-    private let secondsFromUTC: Int64
+    let secondsFromUTC: Int64
 
     /// Describes a period whose date is that of UTC, for example in a test of a job's body.
     public init(start: UnixTime, end: UnixTime) {

@@ -15,8 +15,12 @@ extension OnceMarker {
 
     /// How a caller waits.
     package struct WaitOptions: Sendable {
-        /// Whether to wait for the end of a run that is under way.
+        /// Whether to wait for the end of a period's run that is under way. A named slot always does.
         package var waitsForEnd = false
+        /// Whether a run counts as under way only once its holder has shown that it lives.
+        package var watchesHolder = false
+        /// The caller's timeout, which also limits that watch.
+        package var timeout: Duration?
         /// Called before each wait for a period, with its length.
         package var onPeriodWait: @Sendable (Duration) -> Void = { _ in }
 
@@ -34,15 +38,23 @@ extension OnceMarker {
         _ options: WaitOptions,
         acquire: @escaping @Sendable (_ waited: Duration) async throws -> LeaseGroup
     ) async throws -> Turn {
+        try await checkNotInsideOwnLock()
         let clock = lock.service.clock
         var periodWait = PeriodWait()
+        var trustsHolder = !options.watchesHolder
         while true {
             // The usual case, in which the slot is done, needs no lock.
             let finding = try await lookWithoutLock()
-            if case .done(let run) = finding, !(run.isUnderWay && options.waitsForEnd) {
+            if case .done(let run) = finding, endsWait(run, options) {
                 lock.service.keeper.storeAccepted()
-                return .done(run, nil)
+                if trustsHolder || !run.isUnderWay { return .done(run, nil) }
+                let asked = clock.now
+                trustsHolder = try await watchHolder(timeout: options.timeout.map { $0 - periodWait.lockWait })
+                periodWait.lockWait += asked.duration(to: clock.now)
+                continue
             }
+            // Whoever begins the run from now on was alive after this call began.
+            if case .due = finding { trustsHolder = true }
             if case .due(let due) = finding, let time = periodWait.pause(lead: due.lead, at: clock.now) {
                 options.onPeriodWait(time)
                 try await pause(for: time)
@@ -56,7 +68,8 @@ extension OnceMarker {
                 defer { periodWait.lockWait += asked.duration(to: clock.now) }
                 switch try await wait(options, for: { try await acquire(waited) }) {
                 case .granted(let granted): leases = granted
-                case .obsolete(let run): return .done(run, nil)
+                case .obsolete(let run) where trustsHolder: return .done(run, nil)
+                case .obsolete: continue
                 }
             } catch let error as LockError where error.isConflict {
                 guard let time = periodWait.pauseAfterConflict(at: clock.now) else { throw error }
@@ -81,14 +94,65 @@ extension OnceMarker {
         }
     }
 
-    /// Waits for the locks. Work that runs at most once leaves the queue when another client has begun its slot.
+    /// Whether a run that the slot has is the answer to this call.
+    private func endsWait(_ run: OnceRun, _ options: WaitOptions) -> Bool {
+        !run.isUnderWay || !(options.waitsForEnd || schedule.isNamed)
+    }
+
+    /// The job would be skipped or wait for ever, and its enclosing work would pass for its run.
+    private func checkNotInsideOwnLock() async throws {
+        let configuration = lock.service.configuration
+        let outer = (configuration.outerHolds + configuration.enclosingHolds).filter { $0.name == lock.name }
+        let holder: String
+        if HeldLeases.current.blocks(lock) {
+            holder = "this task"
+        } else if !outer.isEmpty, (try? await store.status(of: lock.name))?.blocks(lock.mode, through: outer) == true {
+            // Only the store knows: the hold may be in another store, or have ended while this process goes on.
+            holder = "an enclosing dlock"
+        } else {
+            return
+        }
+        throw LockError.invalid(
+            "the job \"\(lock.name)\" cannot run, since \(holder) holds its lock; take the lock only once"
+        )
+    }
+
+    /// Waits until the holder of the lock has shown that it lives, and returns `true`, or until it is gone.
+    ///
+    /// It does not join the queue, which would ask the running job to yield.
+    private func watchHolder(timeout: Duration?) async throws -> Bool {
+        let (service, clock) = (lock.service, lock.service.clock)
+        let start = clock.now
+        var check = LifeCheck(leaseTime: leaseTime)
+        var polls = PollInterval(.milliseconds(100) ... .seconds(1))
+        var watched: OwnerID?
+        while true {
+            let asked = clock.now
+            let status = try await keeper.outages.retrying(lock.name, keeper.outages.requestLimit) { _ in
+                try await service.claims(on: lock.name)
+            }
+            guard let holder = status.holders.first, holder.owner == watched ?? holder.owner else { return false }
+            watched = holder.owner
+            if check.provesLife(remaining: holder.remaining, asked: asked, answered: clock.now) { return true }
+            let waited = start.duration(to: clock.now)
+            if let timeout, waited >= timeout {
+                let contention = Contention(holders: [holder.holder])
+                throw timeout > .zero
+                    ? LockError.timedOut(lock.name, after: waited, contention) : LockError.busy(lock.name, contention)
+            }
+            let interval = polls.next()
+            try await pause(for: timeout.map { min(interval, $0 - waited) } ?? interval)
+        }
+    }
+
+    /// Waits for the locks. Work that runs at most once leaves the queue when another client's run is the answer.
     private func wait(
         _ options: WaitOptions,
         for acquire: @escaping @Sendable () async throws -> LeaseGroup
     ) async throws -> CheckedWait<OnceRun> {
-        guard guarantee == .atMostOnce, !repeats, !options.waitsForEnd else { return .granted(try await acquire()) }
+        guard guarantee == .atMostOnce, rerun == nil else { return .granted(try await acquire()) }
         return try await lock.service.wait(for: acquire) {
-            guard case .done(let run) = try await lookWithoutLock() else { return nil }
+            guard case .done(let run) = try await lookWithoutLock(), endsWait(run, options) else { return nil }
             return run
         }
     }

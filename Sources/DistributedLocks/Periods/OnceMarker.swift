@@ -2,25 +2,34 @@ import Logging
 
 /// Reads and writes the note with the runs of a lock; ``OnceNote`` describes its meaning.
 package struct OnceMarker: Sendable {
-    /// Whether the present slot needs a run.
-    enum Finding: Sendable {
-        /// The slot needs a run.
-        case due(DueRun)
-        /// The slot has this run, which may still be under way, or may have failed.
-        case done(OnceRun)
+    /// A run although the slot may have had one.
+    package enum Rerun: Hashable, Sendable {
+        /// Of the named slot, or of the present period if that has had a run.
+        case present
+        /// Of this period, which must not lie in the future.
+        case period(JobPeriod)
     }
 
-    /// The run that the present slot needs.
+    /// The run that a slot needs.
     package struct DueRun: Sendable {
-        fileprivate let run: OnceRun
-        /// `nil` for a named slot.
+        let run: OnceRun
+        /// The period that the work is told; `nil` for a named slot.
         package let period: JobPeriod?
+        /// The end of the period as the mark has it.
+        let periodEnd: UnixTime?
         /// The note that has shown the run to be due, and that its mark replaces.
         let noteBefore: LockNote
-        fileprivate let start: LeaseClock.Instant
+        let start: LeaseClock.Instant
+        /// `false` for a past period whose mark would replace that of a later one.
+        let isMarked: Bool
 
         /// How long it is until the period begins; zero if it has.
         package var lead: Duration { period?.start.age(of: noteBefore.storeTime) ?? .zero }
+
+        /// The slot as the history shows it.
+        package var slotText: String {
+            period.map { $0.start.shortText(minutesFromUTC: $0.secondsFromUTC / 60) } ?? run.slotText
+        }
 
         /// Later work relies on how a named slot has ended. A period is followed by the next one.
         fileprivate var hasDurableOutcome: Bool { period == nil }
@@ -28,23 +37,20 @@ package struct OnceMarker: Sendable {
         /// The note of the run.
         fileprivate var note: OnceNote {
             var note = OnceNote(run, after: OnceNote(noteBefore.bytes))
-            note.periodEnd = period?.end
+            note.periodEnd = periodEnd
             return note
         }
     }
 
-    /// A slot that is displaced sooner than this after its run was most likely meant to be remembered.
-    private static let shortestSlotMemory = Duration.seconds(3_600)
-
     let lock: DistributedLock
     package let schedule: OnceSchedule
     let guarantee: OnceGuarantee
-    let repeats: Bool
+    let rerun: Rerun?
     /// For a caller with a timer: the run that it asks for at a time of the store.
     var scheduledRun: (@Sendable (UnixTime) -> ScheduledRun)?
 
-    private var store: any LockStore { lock.service.store }
-    private var keeper: LeaseKeeper { lock.service.keeper }
+    var store: any LockStore { lock.service.store }
+    var keeper: LeaseKeeper { lock.service.keeper }
 
     /// Makes a marker, if the lock and its store allow it.
     ///
@@ -52,13 +58,13 @@ package struct OnceMarker: Sendable {
     ///   - lock: The lock.
     ///   - schedule: The slots.
     ///   - guarantee: Whether the slot is marked before or after its work.
-    ///   - repeats: Whether the work runs although its slot has had a run.
+    ///   - rerun: The slot that runs although it may have had a run.
     /// - Throws: ``LockError/invalid(_:)`` or ``LockError/unsupported(store:feature:)``.
     package init(
         _ lock: DistributedLock,
         _ schedule: OnceSchedule,
         _ guarantee: OnceGuarantee,
-        repeats: Bool = false
+        rerun: Rerun? = nil
     ) throws(LockError) {
         guard lock.mode == .exclusive else {
             throw .invalid("\"\(lock.name)\" must be an exclusive lock to run work once in a slot")
@@ -67,63 +73,32 @@ package struct OnceMarker: Sendable {
         self.lock = lock
         self.schedule = schedule
         self.guarantee = guarantee
-        self.repeats = repeats
+        self.rerun = rerun
     }
 
-    /// Reads the last run, and the time of the store; retries while the lease lasts.
+    /// How long a library's call waits for the lock, unless it has a timeout of its own; `nil` for no limit.
     ///
-    /// - Throws: The errors of the store; also if the note does not show whether the slot had its run, and the work
-    ///   must not run twice.
-    func look(under lease: Lease) async throws -> Finding {
-        let (note, isUnderWay) = try await keeper.outages.retrying(lock.name, .until(deadline(under: lease))) { _ in
-            try await store.noteOfRuns(lock.name)
-        }
-        return try finding(note, isUnderWay: isUnderWay)
+    /// A due period has to outlast a holder that has died. It must not wait for ever, since polls would pile up.
+    package var defaultTimeout: Duration? {
+        guard !reportsOnlySuccess else { return nil }
+        return leaseTime + .seconds(5)
     }
 
-    private func finding(_ note: LockNote, isUnderWay: Bool) throws -> Finding {
-        let scheduled = scheduledRun?(note.storeTime)
-        if !repeats {
-            switch schedule.decide(note, guarantee, scheduled: scheduled) {
-            case .marked(let run):
-                let run = run.settled(isUnderWay: isUnderWay)
-                if guarantee == .atMostOnce || run.hasSucceeded { return .done(run) }
-            case .unclear(let doubt) where guarantee == .atMostOnce:
-                throw LockError.storeFailed(store: store.label, reason: doubt.reason(lock.name, now: note.storeTime))
-            // In doubt, at-least-once work runs, for example despite a mark more than a day in the future.
-            case .unclear, .due: break
-            }
-        }
-        var holder = lock.service.configuration.holder
-        holder.label = lock.options.label ?? holder.label
-        let period = scheduled?.period ?? schedule.period(at: note.storeTime)
-        let slot = period.map { OnceSlot.period($0.start) } ?? schedule.slot(at: note.storeTime)
-        let run = OnceRun(slot: slot, began: note.storeTime, holder: holder)
-        return .due(DueRun(run: run, period: period, noteBefore: note, start: store.clock.now))
-    }
+    /// Whether a library's call throws unless the work has succeeded. A poll of a period must survive a skip.
+    package var reportsOnlySuccess: Bool { schedule.isNamed || rerun != nil }
 
-    /// Looks without the lock, since most calls have nothing to do.
-    ///
-    /// - Returns: `nil` if the work runs in any case, and if the store cannot be reached. The look under the lock
-    ///   decides then.
-    /// - Throws: Errors that waiting does not solve.
-    func lookWithoutLock() async throws -> Finding? {
-        if repeats { return nil }
-        do {
-            let (note, isUnderWay) = try await store.noteOfRuns(lock.name)
-            return try finding(note, isUnderWay: isUnderWay)
-        } catch let error as LockError where keeper.outages.isOutage(error) {
-            // The acquire that follows waits for the store, and looks again.
-            return nil
-        }
-    }
+    /// How long the lock of a holder that has died lasts.
+    var leaseTime: Duration { keeper.outages.lifetime(ttl: lock.options.ttl ?? lock.service.configuration.ttl) }
 
-    /// Marks the slot before its work begins, if the work runs at most once.
+    /// Saves the slot that the mark will displace, and marks the new one now if its work runs at most once.
     ///
     /// - Throws: ``LockError/lost(_:_:)`` if the lock is no longer held; the errors of the store. The work must not
     ///   begin then. The slot may be marked all the same: see ``takeBack(_:_:)``.
     package func begin(_ due: DueRun, _ lease: Lease) async throws {
-        warnOfDisplacedSlot(due)
+        guard due.isMarked else { return }
+        if let displaced = OnceNote(due.noteBefore.bytes).flatMap(due.note.slot(displacedFrom:)) {
+            try await SlotArchive(lock: lock).save(displaced, at: due.run.began)
+        }
         guard guarantee == .atMostOnce else {
             if due.hasDurableOutcome { try await lock.service.checkDurability(of: .note, under: lease) }
             return
@@ -140,7 +115,7 @@ package struct OnceMarker: Sendable {
     ///
     /// - Throws: The errors of the store. The slot may stay marked.
     package func takeBack(_ due: DueRun, _ lease: Lease) async throws {
-        guard guarantee == .atMostOnce else { return }
+        guard guarantee == .atMostOnce, due.isMarked else { return }
         let answer = await writeInAnyCase(due.noteBefore.bytes, keptFor: OnceSchedule.namedSlotLifetime, lease)
         guard try answer.get() != nil else { throw noAnswer }
         await store.restartAware?.saveRemoval(of: .note, beside: lock.name)
@@ -157,7 +132,7 @@ package struct OnceMarker: Sendable {
     /// - Throws: ``OnceMarkError`` if work may be repeated that runs at least once.
     @discardableResult
     package func end(_ due: DueRun, code: Int32, _ lease: Lease) async throws(OnceMarkError) -> LockError? {
-        guard guarantee == .atMostOnce || code == 0 else { return nil }
+        guard due.isMarked, guarantee == .atMostOnce || code == 0 else { return nil }
         let elapsed = due.start.duration(to: store.clock.now) / .microseconds(1)
         let (time, _) = due.run.began.microseconds.addingReportingOverflow(Int64(elapsed))
         var note = due.note
@@ -185,19 +160,12 @@ package struct OnceMarker: Sendable {
         return reason
     }
 
-    private func warnOfDisplacedSlot(_ due: DueRun) {
-        guard due.period == nil, let former = OnceNote(due.noteBefore.bytes) else { return }
-        guard let displaced = due.note.slot(displacedFrom: former) else { return }
-        let age = due.run.began.age(of: displaced.began) ?? .zero
-        if age < Self.shortestSlotMemory { lock.service.warnOnce(.slotDisplaced(lock.name, age: age)) }
-    }
-
     /// How long the store has to keep a note: as long as the longest slot in it needs.
     private func lifetime(of note: OnceNote) -> Duration {
         note.earlier.isEmpty ? schedule.noteLifetime : max(schedule.noteLifetime, OnceSchedule.namedSlotLifetime)
     }
 
-    private func deadline(under lease: Lease) -> LeaseClock.Instant { keeper.outages.deadline(under: lease.record) }
+    func deadline(under lease: Lease) -> LeaseClock.Instant { keeper.outages.deadline(under: lease.record) }
 
     /// Writes a note; retries while the lease lasts.
     ///
@@ -245,20 +213,4 @@ package struct OnceMarker: Sendable {
     private var noAnswer: LockError { .unreachable(store: store.label, reason: "it has not answered in time") }
 
     private func loss(of lease: Lease) -> LockError { .lost(lease.name, lease.state.lossReason ?? .removed) }
-}
-
-extension OnceSchedule.Doubt {
-    /// The reason why work that must not run twice does not begin.
-    fileprivate func reason(_ name: LockName, now: UnixTime) -> String {
-        switch self {
-        case .foreign: "the note beside \"\(name)\" is not one of its last run"
-        case .newer:
-            "the note beside \"\(name)\" was written by a newer version of this package; upgrade this program"
-        case .ahead(let run):
-            """
-            the last run of \"\(name)\" is marked for \(run.slot), \(run.began.age(of: now)?.ageText ?? "") ahead of the store's clock, \
-            which was wrong then or is now; when it is right, have the mark replaced (dlock run --rerun) or removed (forgetRuns())
-            """
-        }
-    }
 }

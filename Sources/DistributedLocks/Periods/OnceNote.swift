@@ -19,6 +19,13 @@ struct OnceNote: Hashable, Sendable {
         /// When its run began, in whole seconds.
         let began: UnixTime
         let hasSucceeded: Bool
+
+        /// What is known of its run.
+        func run(in slot: OnceSlot) -> OnceRun {
+            var run = OnceRun(slot: slot, began: began, holder: Holder())
+            run.isInterrupted = !hasSucceeded
+            return run
+        }
     }
 
     /// The last run.
@@ -30,7 +37,7 @@ struct OnceNote: Hashable, Sendable {
     /// The latest first.
     private(set) var earlier: [EarlierSlot]
 
-    /// The number of earlier slots that are remembered. They fit into a note even with the longest texts.
+    /// The number of earlier slots that the mark has. They fit into a note even with the longest texts.
     static let mostEarlier = 12
 
     /// The note of a run that follows those of another note.
@@ -61,6 +68,9 @@ struct OnceNote: Hashable, Sendable {
     /// Whether the period of the last run is about as long as `other`, as far as the mark shows.
     func mayHaveLength(of other: JobPeriod) -> Bool { period?.isAboutAsLong(as: other) ?? true }
 
+    /// Whether the next slot displaces one, so that a ``SlotArchive`` may have further ones.
+    var isFull: Bool { earlier.count >= Self.mostEarlier }
+
     /// The earlier slot of `former` for which this note, its successor, has no room.
     func slot(displacedFrom former: OnceNote) -> EarlierSlot? {
         guard let oldest = former.earlier.last, oldest.digest != run.slot.digest else { return nil }
@@ -70,10 +80,7 @@ struct OnceNote: Hashable, Sendable {
     /// The run that a slot had before the last run.
     func earlierRun(in slot: OnceSlot) -> OnceRun? {
         let digest = slot.digest
-        guard let found = earlier.first(where: { $0.digest == digest }) else { return nil }
-        var run = OnceRun(slot: slot, began: found.began, holder: Holder())
-        run.isInterrupted = !found.hasSucceeded
-        return run
+        return earlier.first { $0.digest == digest }?.run(in: slot)
     }
 }
 
@@ -91,6 +98,7 @@ extension OnceNote {
         guard lines.first.map(String.init) == Self.header.description else { return nil }
         var (slot, began, holder) = (OnceSlot?.none, UnixTime?.none, Holder())
         var (ended, code) = (UnixTime?.none, 0 as Int32)
+        var offset: Int32?
         (owner, earlier) = (nil, [])
         for line in lines.dropFirst() {
             let word = Substring(line.utf8.prefix { $0 != UInt8(ascii: " ") })
@@ -98,6 +106,7 @@ extension OnceNote {
             switch word {
             case "period": slot = Int64(value).map { .period(UnixTime(microseconds: $0)) }
             case "period-end": periodEnd = Int64(value).map { UnixTime(microseconds: $0) }
+            case "offset": offset = Int32(value)
             case "slot": slot = .named(value)
             case "began": began = Int64(value).map { UnixTime(microseconds: $0) }
             case "host": holder.host = value
@@ -115,6 +124,7 @@ extension OnceNote {
         run = OnceRun(slot: slot, began: began, holder: holder)
         run.end = ended.map { OnceRun.End(time: $0, code: code) }
         run.isInterrupted = owner != nil
+        run.secondsFromUTC = Int64(offset ?? 0)
     }
 
     /// Whether a note is in a format that only newer versions of this package read.
@@ -126,6 +136,7 @@ extension OnceNote {
     var bytes: [UInt8] {
         var lines = [Self.header.description, run.slot.line, "began \(run.began.microseconds)"]
         if let periodEnd { lines.append("period-end \(periodEnd.microseconds)") }
+        if run.secondsFromUTC != 0 { lines.append("offset \(run.secondsFromUTC)") }
         if let host = run.holder.host { lines.append("host \(Self.line(host))") }
         if let processID = run.holder.processID { lines.append("pid \(processID)") }
         if let label = run.holder.label { lines.append("label \(Self.line(label))") }
@@ -174,5 +185,5 @@ extension OnceSlot {
     }
 
     /// The lower 48 bits of the digest of that line.
-    fileprivate var digest: UInt64 { line.utf8.digest & 0xFFFF_FFFF_FFFF }
+    var digest: UInt64 { line.utf8.digest & 0xFFFF_FFFF_FFFF }
 }

@@ -29,6 +29,8 @@ public struct OnceRun: Hashable, Sendable {
     package var isInterrupted = false
     /// Whether the run has another zone or start than the caller, and counts only because the work must not run twice.
     package var isOfFormerSchedule = false
+    /// The offset of the job's time zone at the start of its period.
+    var secondsFromUTC: Int64 = 0
 
     /// Describes a run.
     public init(slot: OnceSlot, began: UnixTime, holder: Holder) {
@@ -36,6 +38,20 @@ public struct OnceRun: Hashable, Sendable {
         self.began = began
         self.holder = holder
     }
+
+    /// Whether the run is over, and has not succeeded: it has ended with an error, or was interrupted.
+    public var hasFailed: Bool { !isUnderWay && !hasSucceeded }
+
+    /// The name of the slot, or the start of its period with the offset of the job's zone.
+    package var slotText: String {
+        switch slot {
+        case .named(let name): name
+        case .period(let start): start.shortText(minutesFromUTC: secondsFromUTC / 60)
+        }
+    }
+
+    /// How a run has failed, to follow "has": `failed with exit code 3`.
+    var failureText: String { end.map { "failed with exit code \($0.code)" } ?? "failed or was interrupted" }
 
     /// Whether the slot needs no further run, even for work that must not be left out.
     var hasSucceeded: Bool { !isUnderWay && !isInterrupted && end.map { $0.code == 0 } ?? true }

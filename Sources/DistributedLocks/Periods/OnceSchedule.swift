@@ -1,7 +1,7 @@
 /// The slots in which work runs.
 package struct OnceSchedule: Hashable, Sendable {
     private enum Slots: Hashable, Sendable {
-        /// Periods of equal length, in microseconds. One of them begins at `start`.
+        /// Periods of equal length, in microseconds, as the marks have them. One of them begins at `start`.
         case periods(length: Int64, start: UnixTime)
         case calendar(CalendarPeriod, ZoneRules)
         case named(String)
@@ -13,6 +13,8 @@ package struct OnceSchedule: Hashable, Sendable {
     /// A start that is at most this many microseconds early counts for the slot that follows, since the clocks of
     /// machines differ a little.
     private var longestLead = 30_000_000 as Int64
+    /// The microseconds by which each stored period is too short; see ``exact(_:)``.
+    private var shortfall = 0 as Int64
 
     private static let periodLengths: ClosedRange<Duration> = .milliseconds(1) ... .seconds(5 * 365 * 86_400)
     private static let longestName = 256
@@ -28,9 +30,11 @@ package struct OnceSchedule: Hashable, Sendable {
         guard Self.periodLengths.contains(period) else {
             throw .invalid("a period lasts from 1 ms to 1825 d, not \(period.shortText)")
         }
-        // The division rounds a few lengths, such as 13 h, down by a microsecond. Their periods from 1970 now begin up to
-        // 0.8 s early. An exact one would move them, and a service would then repeat a run that 0.5.0 has marked.
-        slots = .periods(length: Int64(period / .microseconds(1)), start: start)
+        // The division rounds a few lengths, such as 13 h, down by a microsecond. An exact one would move their periods,
+        // and a job would then repeat a run that an earlier version has marked.
+        let length = Int64(period / .microseconds(1))
+        slots = .periods(length: length, start: start)
+        shortfall = Int64(period.attoseconds / 1_000_000_000_000) - length
         noteLifetime = max(period * 2, Self.shortestLifetime)
     }
 
@@ -52,6 +56,12 @@ package struct OnceSchedule: Hashable, Sendable {
         slots = .named(name)
         noteLifetime = Self.namedSlotLifetime
     }
+
+    /// Whether the slot is a name, and no period.
+    package var isNamed: Bool { if case .named = slots { true } else { false } }
+
+    /// The time zone of the periods.
+    var zone: ZoneRules { if case .calendar(_, let zone) = slots { zone } else { .utc } }
 
     /// The same slots, for a caller that waits by the store's clock and so is never early.
     var withoutLead: OnceSchedule {
@@ -82,18 +92,27 @@ package struct OnceSchedule: Hashable, Sendable {
         return JobPeriod(
             start: start,
             end: UnixTime(microseconds: Int64(clamping: end)),
-            secondsFromUTC: secondsFromUTC(at: start)
+            secondsFromUTC: zone.offset(at: start)
+        )
+    }
+
+    /// A period as its work is told it. Stored periods that are too short have drifted since their first one, so that
+    /// those of whole hours begin up to 0.8 s early, and midnight would be told as yesterday.
+    func exact(_ period: JobPeriod) -> JobPeriod {
+        guard shortfall > 0, case .periods(let length, let start) = slots else { return period }
+        let count = (Int128(period.start.microseconds) - Int128(start.microseconds)) / Int128(length)
+        let drift = count * Int128(shortfall)
+        // Work waits for the exact start, which must lie well within the stored period.
+        guard drift >= 0, drift * 2 < Int128(length) else { return period }
+        return JobPeriod(
+            start: UnixTime(microseconds: Int64(clamping: Int128(period.start.microseconds) + drift)),
+            end: UnixTime(microseconds: Int64(clamping: Int128(period.end.microseconds) + drift + Int128(shortfall)))
         )
     }
 
     /// A time in ISO 8601, with the offset of the schedule's zone, so that the text shows the local date.
     package func localText(of time: UnixTime) -> String {
-        time.text(minutesFromUTC: secondsFromUTC(at: time) / 60)
-    }
-
-    private func secondsFromUTC(at time: UnixTime) -> Int64 {
-        guard case .calendar(_, let zone) = slots else { return 0 }
-        return zone.offset(at: time)
+        time.text(minutesFromUTC: zone.offset(at: time) / 60)
     }
 
     /// How long after `time` its ``slot(at:)`` ends. A named slot lasts while it is remembered.

@@ -33,9 +33,15 @@ extension LockService {
                     group.addTask {
                         let status = try await status(item)
                         let run = self.keeper.capabilities.keepsNotes ? try await self.lock(status.name).lastRun() : nil
-                        // It has another name, to which the user of a plain lock may have no access.
+                        // These have other names, to which the user of a plain lock may have no access.
                         let sequence = try? await self.lock(status.name).highestSequence()
-                        return PrometheusText.Subject(status: status, lastRun: run, sequence: sequence)
+                        let failure = try? await self.lock(status.name).lastFailure()
+                        return PrometheusText.Subject(
+                            status: status,
+                            lastRun: run,
+                            sequence: sequence,
+                            failure: failure
+                        )
                     }
                 }
                 for try await subject in group { subjects.append(subject) }

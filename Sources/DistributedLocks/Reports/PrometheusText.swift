@@ -5,6 +5,12 @@ struct PrometheusText {
         let status: LockStatus
         let lastRun: OnceRun?
         var sequence: UInt64?
+        var failure: HoldRecord?
+
+        /// When the last failed attempt began. The mark counts too, since the history may lack an attempt.
+        var lastFailureTime: UnixTime? {
+            [failure?.began, lastRun.flatMap { $0.hasFailed ? $0.began : nil }].compactMap(\.self).max()
+        }
     }
 
     private struct Gauge: Sendable {
@@ -49,6 +55,9 @@ struct PrometheusText {
             subject,
             _ in
             subject.lastRun?.end.flatMap { $0.code == 0 ? seconds($0.time) : nil }
+        },
+        Gauge(name: "dlock_last_failure_timestamp_seconds", help: "When the last failed run began.") { subject, _ in
+            subject.lastFailureTime.map(seconds)
         },
         Gauge(name: "dlock_sequence", help: "The highest sequence number that has started.") { subject, _ in
             subject.sequence?.description

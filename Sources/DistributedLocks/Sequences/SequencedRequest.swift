@@ -9,7 +9,7 @@ package struct SequencedRequest: Sendable {
     private let main: DistributedLock
     private let number: UInt64
     private let policy: SequencePolicy
-    private let note: SideNote
+    private var note: SideNote
 
     private var service: LockService { main.service }
 
@@ -23,6 +23,7 @@ package struct SequencedRequest: Sendable {
         }
         for lock in group.locks { try lock.service.check(lock) }
         (self.main, self.number, self.policy, note) = (main, number, policy, try main.sequenceNote)
+        note.uncertainty = "the number may be stored, though its work has not begun"
         // The request may wait at any of its locks, so each one shows the number.
         self.group = LockGroup(
             inOrder: group.locks.map { lock in
@@ -52,6 +53,9 @@ package struct SequencedRequest: Sendable {
                 leases = try await wait(within: limit) { [rest] in
                     try await group.acquireForLater(timeout: rest, onQueued: onQueued, beforeWaiting: beforeWaiting)
                 }
+            } catch var error as SupersededError {
+                error.hasSteppedAside = !passed.isEmpty
+                throw error
             } catch LockError.timedOut(let name, _, let contention) {
                 throw LockError.timedOut(name, after: start.duration(to: service.clock.now), contention)
             } catch LockError.busy(let name, let contention) where timeout ?? .zero > .zero && rest ?? .zero <= .zero {
@@ -99,7 +103,7 @@ package struct SequencedRequest: Sendable {
 
     private func wait(for acquire: @escaping @Sendable () async throws -> LeaseGroup) async throws -> LeaseGroup {
         guard canBeSuperseded else { return try await acquire() }
-        let outcome = try await service.wait(for: acquire) {
+        let outcome = try await service.wait(for: HeldLeases.awaited(acquire)) {
             try await main.highestSequence().flatMap { $0 > number ? $0 : nil }
         }
         switch outcome {
@@ -118,7 +122,7 @@ package struct SequencedRequest: Sendable {
         var higher: Waiter?
         try await note.update { note in
             let stored = policy == .reset ? 0 : try SequenceNote(note.bytes).number(of: main) ?? 0
-            if stored > number, canBeSuperseded { throw superseded(by: stored) }
+            if stored > number, canBeSuperseded { throw superseded(by: stored, hasSteppedAside: !passed.isEmpty) }
             if let hint, hint.started == stored, isHigher((hint.number, hint.owner)) {
                 higher = (hint.number, hint.owner)
             } else if policy == .newestOnly {
@@ -148,7 +152,7 @@ package struct SequencedRequest: Sendable {
         return found
     }
 
-    private func superseded(by higher: UInt64) -> any Error {
-        SupersededError(name: main.name, sequence: number, supersededBy: higher)
+    private func superseded(by higher: UInt64, hasSteppedAside: Bool = false) -> any Error {
+        SupersededError(name: main.name, sequence: number, supersededBy: higher, hasSteppedAside: hasSteppedAside)
     }
 }

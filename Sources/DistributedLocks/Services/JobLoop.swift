@@ -136,7 +136,9 @@ struct JobLoop: Sendable {
     private func work(_ due: OnceMarker.DueRun, under lease: Lease) async throws {
         let run = timetable.run(at: due.noteBefore.storeTime)
         do {
-            try await lock.run(due, marker, under: lease) { lease, _ in try await runBody(lease, run.period) }
+            try await lock.run(due, marker, under: lease) { lease, due in
+                try await runBody(lease, due.requirePeriod())
+            }
         } catch let error as OnceMarkError where lease.state.lossReason == nil {
             if isFatal(error.reason) { throw error.reason }
             // With a store that refuses every mark, retries would repeat finished work for the whole period.

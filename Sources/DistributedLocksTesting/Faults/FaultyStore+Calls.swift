@@ -3,8 +3,10 @@ import Synchronization
 
 extension FaultyStore {
     /// Makes a call, with its fault on the way to the store or on the way back.
-    func call<Answer>(_ operation: Operation, _ body: () async throws -> Answer) async throws -> Answer {
-        try await call(with: state.withLock { $0.script.fault(for: operation) }, body)
+    func call<Answer>(_ operation: Operation, on name: LockName? = nil, _ body: () async throws -> Answer) async throws
+        -> Answer
+    {
+        try await call(with: state.withLock { $0.fault(for: operation, on: name) }, body)
     }
 
     /// Makes a call whose fault has been drawn already.
@@ -64,5 +66,21 @@ extension FaultyStore {
             lossSignal: signal,
             contentionSignal: grant.contentionSignal
         )
+    }
+}
+
+extension FaultyStore {
+    /// Neither counts the calls for histories, nor gives them faults, except a cut. A job writes its history beside its
+    /// body, so that it would take faults by chance that are meant for its mark.
+    package func sparingHistories() -> FaultyStore {
+        state.withLock { $0.sparesHistories = true }
+        return self
+    }
+}
+
+extension FaultyStore.State {
+    mutating func fault(for operation: FaultyStore.Operation, on name: LockName?) -> Fault? {
+        if sparesHistories, name?.text.split(separator: ":").last?.hasPrefix("dlock-history") == true { return nil }
+        return script.fault(for: operation)
     }
 }

@@ -9,7 +9,7 @@ extension FaultyStore: PromptReleasing {
     /// each attempt counts once.
     package func release(_ claim: LockClaim, reportingTo report: @escaping @Sendable (PromptRelease) -> Void) {
         guard let base = base as? any PromptReleasing else { return report(.declined) }
-        let (fault, isCutOff) = state.withLock { ($0.script.fault(for: .release), $0.isCutOff) }
+        let (fault, isCutOff) = state.withLock { ($0.fault(for: .release, on: claim.name), $0.isCutOff) }
         guard fault == nil, !isCutOff else { return decline(claim, with: fault, report) }
         base.release(claim) { [self] attempt in
             switch attempt {
@@ -32,7 +32,7 @@ extension FaultyStore: PromptReleasing {
 extension FaultyStore: NoteReading {
     package func noteBytes(of name: LockName) async throws -> [UInt8] {
         guard let base = base as? any NoteReading else { return try await note(of: name).bytes }
-        return try await call(.note) { try await base.noteBytes(of: name) }
+        return try await call(.note, on: name) { try await base.noteBytes(of: name) }
     }
 }
 

@@ -43,6 +43,7 @@ public final class FaultyStore: LockStore {
     struct State {
         var script = FaultScript()
         var isCutOff = false
+        var sparesHistories = false
         var signals: [OwnerID: LossSignal] = [:]
         /// The faults of releases that were declined (``PromptRelease/declined``), for the calls that continue them.
         var declinedReleases: [OwnerID: Fault?] = [:]
@@ -71,7 +72,7 @@ public final class FaultyStore: LockStore {
 
     /// Acquires the claim, or waits for it, unless the call has a fault; see `LockStore.acquire(_:)`.
     public func acquire(_ request: LockRequest) async throws -> Acquisition {
-        let acquisition = try await call(.acquire) { try await connected(request) }
+        let acquisition = try await call(.acquire, on: request.claim.name) { try await connected(request) }
         guard case .granted(let grant) = acquisition else { return acquisition }
         return .granted(signalling(grant))
     }
@@ -91,7 +92,7 @@ public final class FaultyStore: LockStore {
     public func release(_ claim: LockClaim) async throws -> ClaimRemoval {
         let fault = state.withLock { state -> Fault? in
             if let drawn = state.declinedReleases.removeValue(forKey: claim.owner) { return drawn }
-            return state.script.fault(for: .release)
+            return state.fault(for: .release, on: claim.name)
         }
         return try await call(with: fault) {
             let removal = try await base.release(claim)
@@ -122,12 +123,12 @@ public final class FaultyStore: LockStore {
 
     /// The holders and waiters of `name`, unless the call has a fault; see `LockStore.status(of:)`.
     public func status(of name: LockName) async throws -> LockStatus {
-        try await call(.status) { try await base.status(of: name) }
+        try await call(.status, on: name) { try await base.status(of: name) }
     }
 
     /// The same with a signal for the next change, which no fault delays; see `LockStore.status(of:raising:)`.
     public func status(of name: LockName, raising signal: ChangeSignal) async throws -> LockStatus {
-        try await call(.status) { try await base.status(of: name, raising: signal) }
+        try await call(.status, on: name) { try await base.status(of: name, raising: signal) }
     }
 
     /// All names in use, unless the call has a fault; see `LockStore.list()`.
@@ -142,13 +143,13 @@ public final class FaultyStore: LockStore {
 
     /// The note beside `name`, unless the call has a fault; see `LockStore.note(of:)`.
     public func note(of name: LockName) async throws -> LockNote {
-        try await call(.note) { try await base.note(of: name) }
+        try await call(.note, on: name) { try await base.note(of: name) }
     }
 
     /// Replaces the note beside the name of a held claim, unless the call has a fault; see
     /// `LockStore.writeNote(_:under:keptFor:)`.
     public func writeNote(_ bytes: [UInt8], under claim: LockClaim, keptFor time: Duration) async throws -> Bool {
-        try await call(.writeNote) { try await base.writeNote(bytes, under: claim, keptFor: time) }
+        try await call(.writeNote, on: claim.name) { try await base.writeNote(bytes, under: claim, keptFor: time) }
     }
 
     /// Changes the mode of a held claim, unless the call has a fault; see `LockStore.changeMode(of:to:)`.

@@ -10,6 +10,8 @@ package struct BodyChecker: Sendable {
     private var forces: [String: (names: [String], time: ClosedRange<Int64>)] = [:]
     private var losses: [(name: String, time: ClosedRange<Int64>)] = []
     private var runs: [(slot: String, time: ClosedRange<Int64>)] = []
+    private var successes: Set<String> = []
+    private var reportedSuccesses: Set<String> = []
     private var starts: [(number: UInt64, isRerun: Bool, time: ClosedRange<Int64>)] = []
     private var turns: [WorkloadEvent.PoolTurn] = []
     private var wrongOrders: [(text: String, names: [String], time: ClosedRange<Int64>)] = []
@@ -31,6 +33,8 @@ package struct BodyChecker: Sendable {
         case .forced(let id, let names, let time): forces[id] = (names, time)
         case .lost(let name, let time): losses.append((name, time))
         case .ran(let slot, let time): runs.append((slot, time))
+        case .succeeded(let slot): successes.insert(slot)
+        case .reportedDone(let slot): reportedSuccesses.insert(slot)
         case .started(let number, let isRerun, let time): starts.append((number, isRerun, time))
         case .misordered(let text, let names, let time): wrongOrders.append((text, names, time))
         case .served(let turn): turns.append(turn)
@@ -48,6 +52,7 @@ package struct BodyChecker: Sendable {
         let unexplained = losses.filter { loss in !forces(of: loss.name).contains { $0.overlaps(loss.time) } }
         return [reported, overlaps, overtakings, unexplainedOrders, repeatedRuns, rollbacks].flatMap(\.self)
             + unexplained.map { "\($0.name) is lost without a cause" }
+            + reportedSuccesses.subtracting(successes).sorted().map { "slot \($0) is reported done without a success" }
     }
 
     private var overlaps: [String] {
@@ -120,11 +125,10 @@ package struct BodyChecker: Sendable {
         }
     }
 
-    /// A lock remembers only its last dozen slots.
     private var repeatedRuns: [String] {
         let runs = runs.sorted { $0.time.upperBound < $1.time.upperBound }
         return runs.enumerated().compactMap { index, run in
-            guard let first = runs[..<index].suffix(6).last(where: { $0.slot == run.slot }) else { return nil }
+            guard let first = runs[..<index].last(where: { $0.slot == run.slot }) else { return nil }
             let time = min(first.time.lowerBound, run.time.lowerBound)...run.time.upperBound
             return noteLosses.contains { $0.overlaps(time) } ? nil : "the job of slot \(run.slot) has run twice"
         }

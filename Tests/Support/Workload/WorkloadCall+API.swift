@@ -20,6 +20,7 @@ extension WorkloadCall {
         case .pool where hasReaders: try await usePool()
         case .election: try await elect()
         case .once where idEnds(in: "07"): try await startNightlyJob()
+        case .once where idEnds(in: "5") && draw(2) == 0: try await repeatPastNight()
         case .once: try await runOnce()
         case .sequence: try await deploy()
         case .history: try await recordWork()
@@ -116,16 +117,6 @@ extension WorkloadCall {
             violate("a resignation has not cancelled the body")
         }
         await ignoreCancellation(reliance)
-    }
-
-    private func runOnce() async throws {
-        let period = asked / Int64(workload.settings.lease / .nanoseconds(1))
-        let guarantee: OnceGuarantee = period % 3 == 2 ? .atLeastOnce : .atMostOnce
-        try await service.lock(name, options: options).once(in: "\(period)", guarantee: guarantee, timeout: timeout) {
-            [self] lease in
-            if guarantee == .atMostOnce { workload.record(.ran(slot: "\(period)", asked...workload.now())) }
-            try await lastBody([lease])
-        }
     }
 
     private func workInSteps() async throws {

@@ -120,6 +120,7 @@ package final class WorkloadCall: Sendable, CustomStringConvertible {
             let obeysShutdown = kind == .election || options.cancelsWaitOnShutdown
             return ("cancelled", Task.isCancelled || obeysShutdown && Task.isShuttingDownGracefully)
         case let error as SupersededError: return ("superseded", error.supersededBy > error.sequence)
+        case let error as JobFailedError: return ("job failed", error.run.hasFailed)
         case let error as OnceMarkError: return judge(error.reason, after: time)
         case LockError.busy: return ("busy", timeout == .zero)
         case LockError.timedOut: return ("timed out", timeout.map { .zero < $0 && $0 <= time } ?? false)

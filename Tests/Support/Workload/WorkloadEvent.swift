@@ -63,6 +63,10 @@ package enum WorkloadEvent: Codable, Sendable {
     case misordered(String, names: [String], ClosedRange<Int64>)
     /// A job has started that may run at most once in its slot (period). The range is from the call to the start.
     case ran(slot: String, ClosedRange<Int64>)
+    /// The body of a named slot has returned.
+    case succeeded(slot: String)
+    /// A call for a named slot has returned, which says that the slot's work has succeeded.
+    case reportedDone(slot: String)
     /// Work with a sequence number has started at the end of the range. Only a rerun may follow a higher number.
     case started(number: UInt64, isRerun: Bool, ClosedRange<Int64>)
     /// The servers may have lost locks and notes (the metadata that records jobs and sequence numbers).

@@ -1,9 +1,9 @@
-import DistributedLocks
 import Foundation
 import TestSupport
 import Testing
 
 @testable import DLockCommands
+@testable import DistributedLocks
 @testable import ServerSupport
 
 /// What clients of `dlock serve` rely on: see ``InterfaceList``.
@@ -87,7 +87,9 @@ import Testing
         let reasonLines = reasons.map { "reason \($1.protocolWord): \($0)" }
         let limit = ServeFailure.tooManyRequests(limit: 1)
         let limitLines = ["error \(limit.kind): too many requests", "reason \(limit.reason ?? ""): too many requests"]
-        try InterfaceList.serveWords.expect(Set(errorLines + reasonLines + limitLines))
+        let run = OnceRun(slot: .named("v1"), began: UnixTime(microseconds: 0), holder: Holder())
+        let jobLines = ["error \(ServeFailure(JobFailedError(name: name, run: run)).kind): job failed"]
+        try InterfaceList.serveWords.expect(Set(errorLines + reasonLines + limitLines + jobLines))
     }
 
     // MARK: Requests
@@ -104,6 +106,7 @@ import Testing
             ("once", #","slot":"v1",\#(limits)"#, ""),
             ("lead", "", ""),
             ("lead", #","ttl_seconds":900.5,"label":"server-1""#, ""),
+            ("once", #","each":"day","rerun":true,"period":"2024-01-07","no_timeout":true"#, ""),
         ]
         let openings = requests.enumerated().map { id, request in
             #"{"op":"\#(request.operation)","id":\#(id),"names":["job-\#(id)"],"clock":0\#(request.fields)}"#
@@ -126,6 +129,7 @@ import Testing
             #"{"op":"connect","id":0}"#,
             #"{"op":"connect","id":1,"timeout_seconds":60.5}"#,
             #"{"op":"status","id":2,"names":["a"]}"#,
+            #"{"op":"history","id":3,"names":["a"]}"#,
         ]
         try await TestedStore.folder.withURL { url in
             let serve = try ServeProcess(url)

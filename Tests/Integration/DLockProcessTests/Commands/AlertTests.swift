@@ -48,7 +48,8 @@ import Testing
         try await expectAlert(tool, option, "--wait=50ms")
         holder.signal(SIGTERM)
         _ = try await holder.finished()
-        #expect(try await skip(tool, after: "1ms", [option, "--no-wait"]).exitCode == 0)
+        let options = [option, "--no-wait"] + (option.hasPrefix("--slot") ? ["--rerun"] : [])
+        #expect(try await skip(tool, after: "1ms", options).exitCode == 0)
     }
 
     /// "repair" is the older holder, so the alert would name it if all resources counted.

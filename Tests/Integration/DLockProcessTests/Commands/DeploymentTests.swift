@@ -39,7 +39,9 @@ import Testing
                 for (number, run) in zip(numbers, runs) {
                     let end = try await run.finished()
                     let isSkipped = end.errors.contains("skipped sequence \(number) of \"\(name)\": superseded by 5\n")
-                    #expect(end.exitCode == 0 && isSkipped == end.output.isEmpty, "\(end)")
+                    // Only a run that has stepped aside is skipped with success.
+                    #expect(end.exitCode == (isSkipped && options.isEmpty ? 75 : 0), "\(end)")
+                    #expect(isSkipped == end.output.isEmpty, "\(end)")
                     #expect(isSkipped != expected.contains(number))
                 }
                 let records = try await history(tool, name)

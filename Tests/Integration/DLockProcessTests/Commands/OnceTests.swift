@@ -76,24 +76,51 @@ import Testing
         }
     }
 
-    @Test func `A job says that its enclosing dlock makes it skip or wait forever, also with --quiet`() async throws {
+    @Test func `A job inside its own lock fails, also with --quiet`() async throws {
         let job = "dlock run --quiet --slot v1 x --"
-        let skipped = try await tool.shell("\(job) \(job) echo ran")
-        #expect(skipped.exitCode == 0 && skipped.output == "")
-        #expect(skipped.errors.contains("skipped, since an enclosing dlock holds its lock"), "\(skipped)")
-        // This skip is due to the finished run, and not to the enclosing lock.
-        #expect(try await tool.shell("dlock run x -- \(job) echo ran").errors == "")
-        let waiting = try tool.startShell("exec dlock run --quiet y -- dlock run --quiet y -- true")
-        try await waiting.waitForErrors("an enclosing dlock holds \"y\"")
-        waiting.signal(SIGTERM)
-        _ = try await waiting.finished()
+        for outer in [job, "dlock run x --"] {
+            let inner = try await tool.shell("\(outer) \(job) echo ran")
+            #expect(inner.exitCode == 64 && inner.output == "")
+            #expect(inner.errors.contains("an enclosing dlock holds its lock"), "\(inner)")
+        }
     }
 
-    @Test func `A slot that displaces one of the last hour causes a warning`() async throws {
-        let remembered = try await tool.shell("for n in $(seq 13); do dlock run --slot $n x -- true; done")
-        #expect(remembered.exitCode == 0 && remembered.errors == "")
-        let displacing = try await tool.run("run", "--slot", "14", "x", "--", "echo", "ran")
-        #expect(displacing.output == "ran\n" && displacing.errors.contains("no idempotency keys"), "\(displacing)")
+    @Test(arguments: TestedStore.allCases)
+    func `A slot and its failure are remembered after the mark has displaced them`(_ store: TestedStore) async throws {
+        try await store.with { tool in
+            let first = try await tool.shell("for n in $(seq 15); do dlock run --slot $n x -- test $n != 2; done")
+            #expect(first.exitCode == 0, "\(first)")
+            let again = try await tool.shell("for n in 1 2; do dlock run --slot $n x -- echo ran; echo $?; done")
+            #expect(again.output == "0\n80\n", "\(again)")
+        }
+    }
+
+    /// `--record` makes the runs wait for their history, however busy the machine is.
+    @Test func `A failed period is shown with its zone, and is repeated without using up the present one`() async throws
+    {
+        let job = ["run", "--once-each", "month", "--zone", "Asia/Tokyo", "--record"]
+        let past = job + ["--period", "2024-02-10", "bill", "--"]
+        #expect(try await tool.run(past + ["sh", "-c", "exit 3"]).exitCode == 3)
+        let refused = try await tool.run(job + ["--rerun", "bill", "--", "echo", "ran"])
+        #expect(refused.exitCode == 64 && refused.errors.contains("--period"), "\(refused)")
+        let repeated = try await tool.run(past + ["printenv", "DLOCK_PERIOD_START"])
+        #expect(repeated.output == "2024-02-01T00:00:00.000+09:00\n")
+        let status = try await tool.run("status", "bill").output
+        #expect(status.contains("last run for the period from 2024-02-01T00:00+09:00, by "), "\(status)")
+        #expect(status.contains("last failure for 2024-02-01T00:00+09:00, by "), "\(status)")
+        #expect(try await tool.run(job + ["bill", "--", "echo", "ran"]).output == "ran\n")
+        let history = try await tool.run("history", "bill").output.split(separator: "\n")
+        try #require(history.count == 4)
+        #expect(history[1].contains("2024-02-01T00:00+09:00") && history[1].contains("exit code 3"))
+        #expect(try await tool.run(job + ["--period", "9999-01-01", "bill", "--", "true"]).exitCode == 64)
+    }
+
+    @Test func `An attempt is in the history while it runs, without --record`() async throws {
+        let run = try tool.start("run", "--slot", "v1", "--at-least-once", "db", "--", "sh", "-c", "read line")
+        try await waitUntil("the record") { try await tool.run("history", "db").output.contains("running") }
+        run.signal(SIGKILL)
+        _ = try await run.finished()
+        try await waitUntil("the failure") { try await tool.run("status", "db").output.contains("failure for v1") }
     }
 
     @Test func `A named slot has its run; the next one has another`() async throws {
@@ -112,16 +139,12 @@ import Testing
         #expect(output == "v1\nv2\n")
     }
 
-    @Test func `Begun is not done: late machines see that, and can wait for the end and its exit code`() async throws {
+    @Test func `Begun is not done: late machines wait for the end and its exit code`() async throws {
         let first = try tool.start("run", "--slot", "v42", "db", "--", "sh", "-c", "echo up; read line; exit 3")
         try await first.waitForOutput("up")
-        let late = try await tool.run("run", "--slot", "v42", "db", "--", "echo", "ran")
-        #expect(late.exitCode == 0 && late.output == "")
-        #expect(late.errors.hasPrefix("dlock: \"db\" is still running for v42, by "), "\(late.errors)")
-        #expect(late.errors.contains("(pid \(first.processID), sh) since 20"))
-        let waiter = try tool.start("run", "--slot", "v42", "--wait-for-end", "db", "--", "echo", "ran")
+        let waiter = try tool.start("run", "--slot", "v42", "db", "--", "echo", "ran")
         try await tool.waitUntil("db", waiters: 1)
-        let impatient = ["run", "--slot", "v42", "--wait-for-end", "--wait", "10ms", "db", "--", "echo", "ran"]
+        let impatient = ["run", "--slot", "v42", "--wait", "10ms", "db", "--", "echo", "ran"]
         #expect(try await tool.run(impatient).exitCode == 75)
         first.send()
         #expect(try await first.finished().exitCode == 3)
@@ -129,18 +152,32 @@ import Testing
             #expect(end.exitCode == 3 && end.output == "")
             #expect(end.errors.contains("; exit code 3 after "), "\(end.errors)")
         }
-        #expect(try await tool.run("run", "--slot", "v42", "db", "--", "echo", "ran").exitCode == 0)
     }
 
-    @Test func `An interrupted run is no success for those who wait for its end`() async throws {
+    @Test func `A period that is under way is a success, unless the start waits for its end`() async throws {
+        let job = ["run", "--once-per", "1000d"]
+        let first = try tool.start(job + ["db", "--", "sh", "-c", "echo up; read line; exit 3"])
+        try await first.waitForOutput("up")
+        let late = try await tool.run(job + ["--no-wait", "db", "--", "echo", "ran"])
+        #expect(late.exitCode == 0 && late.output == "")
+        #expect(late.errors.hasPrefix("dlock: \"db\" is still running for the period"), "\(late.errors)")
+        #expect(late.errors.contains("(pid \(first.processID), sh) since 20"))
+        let waiter = try tool.start(job + ["--wait-for-end", "db", "--", "echo", "ran"])
+        try await tool.waitUntil("db", waiters: 1)
+        first.send()
+        #expect(try await waiter.finished().exitCode == 3)
+        #expect(try await first.finished().exitCode == 3)
+    }
+
+    @Test func `An interrupted run is no success, unless the exit code is chosen`() async throws {
         let first = try tool.start("run", "--slot", "v42", "db", "--", "sh", "-c", "echo up; exec sleep 900")
         try await first.waitForOutput("up")
         first.signal(SIGKILL)
         _ = try await first.finished()
-        for (options, code) in [(["--wait-for-end"], Int32(80)), ([], 0)] {
+        for (options, code) in [([], Int32(80)), (["--already-done-exit-code", "0"], 0)] {
             let late = try await tool.run(["run", "--slot", "v42"] + options + ["db", "--", "echo", "ran"])
             #expect(late.exitCode == code && late.output == "")
-            #expect(late.errors.hasSuffix("; its exit code is unknown\n"), "\(late.errors)")
+            #expect(late.errors.contains("; its exit code is unknown; to repeat it"), "\(late.errors)")
         }
         let again = try await tool.run("run", "--slot", "v42", "--at-least-once", "db", "--", "echo", "ran")
         #expect(again.output == "ran\n")
@@ -156,7 +193,7 @@ import Testing
         let status = try await tool.run("status", "nightly", environment: ["TZ": "JST-9"]).output
         #expect(
             status.hasSuffix(
-                "last run for the period from 2036-01-01 09:00, by web-3 (pid 8123) at 2036-01-01 19:00\n"
+                "last run for the period from 2036-01-01T00:00+00:00, by web-3 (pid 8123) at 2036-01-01 19:00\n"
             )
         )
         let refused = try await tool.run(line)
@@ -237,15 +274,20 @@ import Testing
         #expect(try await tool.run("run", "--slot", "a", "nightly", "--", "echo", "ran").output == "ran\n")
     }
 
-    @Test func `On Redis, too, the slot is marked before the command begins, and outlives a killed dlock`() async throws
-    {
+    /// A paused `dlock` stands for a killed pod: nothing releases its lock, which Redis shows until the lease ends.
+    @Test func `On Redis, a start exits with 0 beside a live holder, and with 80 after a dead one`() async throws {
         try await TestedStore.redis.with { tool in
-            let run = try tool.start("run", "--once-per", "1000d", "nightly", "--", "sh", "-c", "echo up; sleep 900")
+            let job = ["run", "--once-per", "1000d", "--ttl", "9s", "nightly", "--"]
+            let run = try tool.start(job + ["sh", "-c", "echo up; exec sleep 900"])
             try await run.waitForOutput("up")
+            let beside = try await tool.run(job + ["echo", "ran"])
+            #expect(beside.exitCode == 0 && beside.output == "" && beside.errors.contains("still running"), "\(beside)")
+            run.signal(SIGSTOP)
+            try await waitUntil("the pause") { processState(run.processID) == "T" }
+            let retry = try await tool.run(job + ["echo", "ran"])
+            #expect(retry.exitCode == 80 && retry.output == "", "\(retry)")
             run.signal(SIGKILL)
             _ = try await run.finished()
-            let next = try await tool.run("run", "--once-per", "1000d", "nightly", "--", "echo", "ran")
-            #expect(next.exitCode == 0 && next.output == "")
         }
     }
 
@@ -254,6 +296,8 @@ import Testing
             ["--once-per", "1d", "--slot", "a"], ["--at-least-once"], ["--once-per", "1d", "--shared"],
             ["--slot", ""], ["--once-per", "0"], ["--slot", "a", "--permits", "2"], ["--rerun"], ["--wait-for-end"],
             ["--slot", "a", "--wait-for-end", "--no-wait"], ["--slot", "a", "--wait-for-end", "--rerun"],
+            ["--period", "2024-01-01"], ["--slot", "a", "--period", "2024-01-01"],
+            ["--once-each", "day", "--period", "monday"], ["--once-each", "hour", "--period", "2024-01-01"],
         ] {
             let refused = try await tool.run(["run"] + options + ["nightly", "--", "echo", "ran"])
             #expect(refused.exitCode == 64 && refused.output == "", "\(options)")

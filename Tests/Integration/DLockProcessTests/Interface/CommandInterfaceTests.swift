@@ -91,7 +91,7 @@ import Testing
         lines.formUnion(try await tool.poolFields(in: "a pool"))
         lines.formUnion(try await tool.replacedFields(in: "a replaced run"))
         lines.formUnion(try await tool.holdFields(in: "a hold"))
-        let job = try await tool.shell("dlock run --slot 1 job -- true && dlock status --json job").output
+        let job = try await tool.shell("dlock run --record --slot 1 job -- false; dlock status --json job").output
         lines.formUnion(try CommandLineTool.fields("status", "a job", [job]))
         try InterfaceList.json.expect(lines)
     }

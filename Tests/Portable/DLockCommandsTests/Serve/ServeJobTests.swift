@@ -35,8 +35,8 @@ struct ServeJobTests {
     /// the job runs again), and whether an at-least-once job runs again.
     @Test(
         arguments: [
-            (.succeeded, #""exit_code":0"#, false), (.failed, #""exit_code":1"#, true),
-            (.notStarted, nil, true), (nil, #""state":"interrupted""#, true),
+            (.succeeded, #""exit_code":0"#, false), (.failed, "failed with exit code 1", true),
+            (.notStarted, nil, true), (nil, "was interrupted", true),
         ] as [(RunOutcome?, String?, Bool)]
     )
     func `Each outcome of a job is recorded as in the library, under both guarantees`(
@@ -56,7 +56,8 @@ struct ServeJobTests {
         }
         scene.once(3, #""slot":"v1""#)
         scene.once(4, Self.atLeastOnce, name: "other")
-        #expect(await scene.reaches(atMostOnceRecord == nil ? "held" : "already_done", for: 3))
+        let skip = outcome == .succeeded ? "already_done" : "job_failed"
+        #expect(await scene.reaches(atMostOnceRecord == nil ? "held" : skip, for: 3))
         #expect(scene.lastLine(of: 3).contains(atMostOnceRecord ?? "tokens"))
         #expect(await scene.reaches(repeatsAtLeastOnce ? "held" : "already_done", for: 4))
         await scene.session.close()
@@ -118,11 +119,40 @@ struct ServeJobTests {
         await scene.session.close()
     }
 
-    @Test func `The first event has the session timeout of a store with sessions`() {
-        let session = ServeEvent.hello(lifetime: .session(timeout: .milliseconds(39_500)))
-        #expect(session.line.contains(#""session_seconds":40,"#))
-        let expiring = ServeEvent.hello(lifetime: ServeScene.expiring)
-        #expect(!expiring.line.contains("session_seconds"))
+    @Test(arguments: [("", 35), (#","no_timeout":true"#, nil)] as [(String, Int?)])
+    func `A due period waits one lease and 5 s by default`(_ fields: String, _ seconds: Int?) async throws {
+        let scene = ServeScene()
+        let holder = try await scene.rival.lock("job").acquire()
+        scene.once(1, #""per_seconds":86400\#(fields)"#)
+        await scene.clock.advance(by: .seconds(34))
+        #expect(scene.story(of: 1) == [])
+        await scene.clock.advance(by: .seconds(2))
+        #expect(scene.story(of: 1) == (seconds == nil ? [] : ["timed_out"]))
+        await holder.release()
+        await scene.session.close()
+    }
+
+    @Test func `A failed period is in the history and the status, and can be repeated`() async throws {
+        let scene = ServeScene()
+        scene.once(1, #""each":"day""#)
+        #expect(await scene.reaches("held", for: 1))
+        scene.release(1, .failed)
+        #expect(await scene.reaches("held", "ended", for: 1))
+        scene.once(2, #""each":"day""#)
+        scene.send(#"{"op":"history","id":3,"names":["job"]}"#)
+        scene.send(#"{"op":"status","id":4,"names":["job"]}"#)
+        #expect(await scene.reaches("already_done", for: 2))
+        #expect(await scene.reaches("history", for: 3))
+        #expect(await scene.reaches("status", for: 4))
+        #expect(scene.lastLine(of: 2).contains(#""failed":true"#))
+        #expect(scene.lastLine(of: 3).contains(#""exit_code":1"#))
+        #expect(scene.lastLine(of: 4).contains(#""last_failure":{"#))
+        let start = try #require(scene.grant(of: 1)?.periodStart)
+        await scene.clock.advance(by: .seconds(86_400))
+        scene.once(5, #""each":"day","rerun":true,"period":"\#(start)""#)
+        #expect(await scene.reaches("held", for: 5))
+        #expect(scene.grant(of: 5)?.periodStart == start)
+        await scene.session.close()
     }
 
     @Test func `Work that has succeeded without its lock is reported as not recorded`() async throws {
@@ -306,7 +336,7 @@ struct ServeJobTests {
         var jobs: [Int64] = []
         var candidates: [Int64] = []
         var notStarted: Set<Int64> = []
-        let ids: Range<Int64> = 0..<60
+        let ids: Range<Int64> = 0..<120
         for id in ids {
             switch Int.random(in: 0..<7, using: &random) {
             case 0, 1, 2:

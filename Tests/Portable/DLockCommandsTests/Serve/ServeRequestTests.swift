@@ -75,6 +75,8 @@ struct ServeRequestTests {
         (#""op":"once","names":["a"],"clock":0,"each":"day","from_seconds":5"#, #""from_seconds" needs"#),
         (#""op":"once","names":["a"],"clock":0,"each":"day","guarantee":"exactly_once""#, "guarantee"),
         (#""op":"once","names":["a"],"clock":0,"each":"day","shared":true"#, #""shared" is unknown"#),
+        (#""op":"once","names":["a"],"clock":0,"each":"day","period":"2027-01-07""#, #""period" needs"#),
+        (#""op":"once","names":["a"],"clock":0,"each":"day","no_timeout":true,"timeout_seconds":1"#, "contradict"),
         (#""op":"lead","names":["a","b"],"clock":0"#, "exactly one name"),
         (#""op":"lead","names":["a"],"clock":0,"timeout_seconds":1"#, "unknown"),
         (#""op":"status""#, "names"),

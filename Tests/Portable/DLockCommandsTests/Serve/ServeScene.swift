@@ -40,7 +40,7 @@ final class ServeScene: Sendable {
         tokenOffset: UInt64 = 0
     ) {
         let memory = MemoryStore(clock: clock.leaseClock, lifetime: lifetime)
-        store = FaultyStore(memory)
+        store = FaultyStore(memory).sparingHistories()
         var configuration = LockConfiguration()
         configuration.logger = .silent
         configuration.random = RandomSource(SeededGenerator(seed: 1))

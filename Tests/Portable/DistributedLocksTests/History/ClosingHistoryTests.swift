@@ -14,7 +14,7 @@ import Testing
     /// Opened to release the lock "open", which keeps the store open.
     private let end = Latch<Void>()
 
-    init() { clients = scene.clients(2) }
+    init() { clients = scene.clients(2, sparesHistories: false) }
 
     private var locks: LockService { clients[0].service }
     private var other: LockService { clients[1].service }

@@ -14,7 +14,7 @@ import Testing
     private let scene = OnceScene()
     private let clients: [OnceScene.Client]
 
-    init() { clients = scene.clients(2) }
+    init() { clients = scene.clients(2, sparesHistories: false) }
 
     private var locks: LockService { clients[0].service }
 

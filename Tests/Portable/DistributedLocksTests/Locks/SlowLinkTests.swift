@@ -17,7 +17,7 @@ import Testing
     private let scene = OnceScene()
     private let clients: [OnceScene.Client]
 
-    init() { clients = scene.clients(31) }
+    init() { clients = scene.clients(31, sparesHistories: false) }
 
     private var far: LockService { clients[1].service }
     private var near: LockService { clients[0].service }

@@ -31,7 +31,7 @@ import Testing
     private func minute(_ client: OnceScene.Client, _ guarantee: OnceGuarantee = .atMostOnce) async throws
         -> OnceResult<Int>
     {
-        try await client.lock.once(per: .seconds(60), guarantee: guarantee) { _ in 1 }
+        try await client.lock.once(per: .seconds(60), guarantee: guarantee, timeout: .zero) { _ in 1 }
     }
 
     private func time(_ seconds: Int64) -> UnixTime { UnixTime(microseconds: OnceScene.start + seconds * 1_000_000) }
@@ -76,9 +76,9 @@ import Testing
     }
 
     @Test func `A call that finds the period done asks for no lock`() async throws {
-        _ = try await minute(client)
-        _ = try await minute(client)
-        #expect(client.line.callCount(of: .acquire) == 1 && client.line.callCount(of: .writeNote) == 2)
+        _ = try await minute(clients[1])
+        #expect(try await minute(client).earlierRun != nil)
+        #expect(client.line.callCount(of: .acquire) == 0 && client.line.callCount(of: .writeNote) == 0)
     }
 
     @Test func `Work that fails is repeated only if it has to be done at least once`() async throws {
@@ -108,7 +108,7 @@ import Testing
         await began.pass()
         clients[0].line.cutOff()
         func attempt() async throws -> OnceResult<Int> {
-            try await clients[1].lock.once(per: .seconds(3_600), guarantee: guarantee) { _ in 2 }
+            try await clients[1].lock.once(per: .seconds(3_600), guarantee: guarantee, timeout: .zero) { _ in 2 }
         }
         if guarantee == .atLeastOnce {
             #expect(try await attempt().busyHosts == ["web-1"], "the lease of a crashed client lasts for a while")
@@ -120,22 +120,21 @@ import Testing
         #expect(try await attempt() == (guarantee == .atMostOnce ? .alreadyDone(interrupted) : .ran(2)))
     }
 
-    @Test func `Begun is not done: a late call learns that the run is under way, and then how it ended`() async throws {
+    @Test(arguments: [OnceGuarantee.atMostOnce, .atLeastOnce])
+    func `Begun is not done: a late call of a named slot waits for the end`(_ guarantee: OnceGuarantee) async throws {
         let (work, go) = try await begin(in: "v42")
-        await scene.clock.advance(by: .seconds(5))
-        func late(_ guarantee: OnceGuarantee = .atMostOnce) async throws -> OnceRun? {
-            try await clients[1].lock.once(in: "v42", guarantee: guarantee) { _ in }.earlierRun
+        let lock = try clients[1].lock
+        let late = Task { try await lock.once(in: "v42", guarantee: guarantee) { _ in }.earlierRun }
+        await scene.clock.advance(by: .seconds(500))
+        let run = try await lock.lastRun()
+        #expect(run?.isUnderWay == true && run?.end == nil && run?.began == time(0))
+        let error = await #expect(throws: LockError.self) {
+            try await lock.once(in: "v42", guarantee: guarantee, timeout: .zero) { _ in }
         }
-        for run in [try await late(), try await clients[1].lock.lastRun()] {
-            #expect(run?.isUnderWay == true && run?.end == nil && run?.began == time(0))
-        }
-        // Work that must not be left out relies on no run that has not succeeded yet.
-        #expect(try await late(.atLeastOnce) == nil)
+        #expect(error?.isConflict == true)
         go.open()
         _ = try await work.value
-        for run in [try await late(), try await late(.atLeastOnce), try await clients[1].lock.lastRun()] {
-            #expect(run?.isUnderWay == false && run?.end == OnceRun.End(time: time(5), code: 0))
-        }
+        #expect(try await late.value?.end == OnceRun.End(time: time(500), code: 0))
     }
 
     @Test func `A run that ends between two questions of a late call is not taken for interrupted`() async throws {

@@ -20,21 +20,6 @@ import Testing
         scene.server(inside: [OuterHold(name: lease.name, owner: lease.owner)])
     }
 
-    @Test(arguments: [OnceGuarantee.atMostOnce, .atLeastOnce], [276, 277])
-    func `A slot that is forgotten within an hour of its run causes one warning`(
-        _ guarantee: OnceGuarantee,
-        _ secondsApart: Int
-    ) async throws {
-        let server = scene.server()
-        for number in 1...20 {
-            try await server.lock.once(in: "\(number)", guarantee: guarantee) { _ in }
-            // Slot 14 displaces slot 1, which has run 13 pauses earlier.
-            let isWarned = number >= 14 && secondsApart * 13 < 3_600
-            #expect(warnings(of: server).map { $0.contains("no idempotency keys") } == (isWarned ? [true] : []))
-            await scene.clock.advance(by: .seconds(secondsApart))
-        }
-    }
-
     @Test func `A skip for a run of the former schedule causes one warning for each job`() async throws {
         let server = scene.server()
         let locks = try ["a", "b"].map { try server.locks.lock($0) }
@@ -65,22 +50,21 @@ import Testing
         let other = try await scene.server().lock.acquire()
         let inner = server(inside: outer)
         let wait = Task { try await inner.lock.withLock { _ in } }
-        #expect(try await inner.lock.once(in: "a") { _ in }.busyHosts != nil)
+        #expect(try await inner.lock.once(each: .day, timeout: .zero) { _ in }.busyHosts != nil)
         await scene.clock.advance(by: .seconds(1))
         await other.release()
         try await wait.value
         #expect(warnings(of: inner) == [])
     }
 
-    /// The enclosing job has marked the slot, or else only holds the lock.
-    @Test(arguments: [OnceGuarantee.atMostOnce, .atLeastOnce])
-    func `A job that is skipped for an enclosing dlock causes one warning`(_ guarantee: OnceGuarantee) async throws {
-        let result = try await scene.server().lock.once(in: "a", guarantee: guarantee) { outer in
-            let inner = server(inside: outer)
-            for _ in 0..<2 { try await inner.lock.once(in: "a") { _ in } }
-            return warnings(of: inner)
+    @Test func `A skip for a failed period causes one warning for that period`() async throws {
+        let server = scene.server()
+        for _ in 0..<2 {
+            _ = try? await server.lock.once(each: .day) { _ in throw CancellationError() }
+            for _ in 0..<2 { #expect(try await server.lock.once(each: .day) { _ in }.earlierRun?.hasFailed == true) }
+            await scene.clock.advance(by: .seconds(86_400))
         }
-        #expect(result == .ran([UsageWarning.skippedForEnclosingHold(try LockName("job")).description]))
+        #expect(warnings(of: server).map { $0.contains("has failed with exit code 1") } == [true, true])
     }
 
     @Test func `The locks of enclosing dlocks are read from their variable, without damaged entries`() throws {

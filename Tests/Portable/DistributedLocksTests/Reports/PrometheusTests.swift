@@ -50,6 +50,8 @@ import Testing
             #"dlock_last_run_timestamp_seconds{name="now"} 1005"#,
             #"dlock_last_run_exit_code{name="bad"} 1"#, #"dlock_last_run_exit_code{name="cut"} -1"#,
             #"dlock_last_run_exit_code{name="good"} 0"#, #"dlock_last_success_timestamp_seconds{name="good"} 1005"#,
+            #"dlock_last_failure_timestamp_seconds{name="bad"} 1005"#,
+            #"dlock_last_failure_timestamp_seconds{name="cut"} 1005"#,
         ]
         #expect(text == .ran(expected))
     }

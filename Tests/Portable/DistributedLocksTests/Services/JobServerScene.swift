@@ -51,7 +51,7 @@ struct JobServerScene: Sendable {
 
     /// A server whose wall clock is `lag` seconds behind the store's, and which runs inside `enclosingHolds`.
     func server(_ host: String = "web-1", lag: Int64 = 0, inside enclosingHolds: [OuterHold] = []) -> Server {
-        let line = FaultyStore(store)
+        let line = FaultyStore(store).sparingHistories()
         let logs = InMemoryLogHandler()
         let metrics = TestMetrics()
         hosts.add(host)

@@ -31,15 +31,16 @@ final class OnceScene: Sendable {
     /// - Parameters:
     ///   - count: How many clients there are.
     ///   - apart: By how much the wall clock of each is ahead of that of the one before it, in seconds.
+    ///   - sparesHistories: Whether injected faults leave histories alone.
     /// - Returns: The clients; the first is the process 1 on the host web-1.
-    func clients(_ count: Int, apart: Int64 = 0) -> [Client] {
+    func clients(_ count: Int, apart: Int64 = 0, sparesHistories: Bool = true) -> [Client] {
         let store = MemoryStore(
             clock: clock.leaseClock,
             lifetime: .expiring(.seconds(1) ... .seconds(60)),
             wallClock: WallClock { self.now }
         )
         return (1...count).map { number in
-            let line = FaultyStore(store)
+            let line = sparesHistories ? FaultyStore(store).sparingHistories() : FaultyStore(store)
             let configuration = LockConfiguration.testing {
                 $0.random = RandomSource(SeededGenerator(seed: UInt64(number)))
                 $0.holder = Holder(host: "web-\(number)", processID: Int32(number))

@@ -12,6 +12,10 @@ import Testing
             return
         }
         let errors: [any Error] = [
+            JobFailedError(
+                name: lock.name,
+                run: OnceRun(slot: .named("a"), began: .init(microseconds: 0), holder: Holder())
+            ),
             SupersededError(name: lock.name, sequence: 3, supersededBy: 5),
             OnceMarkError(name: lock.name, slot: run.slot, reason: .closed(store: "memory")),
         ]

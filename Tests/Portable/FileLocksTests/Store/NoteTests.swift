@@ -18,7 +18,10 @@ import Testing
         let (first, second) = (try LockService(room.store()), try LockService(room.store()))
         #expect(try await first.lock("nightly").once(in: "1") { _ in 1 } == .ran(1))
         await first.close()
-        #expect(files == ["nightly.note"], "the lock file is removed, the note stays")
+        #expect(
+            files.filter { !$0.contains("history") } == ["nightly.note"],
+            "the lock file is removed, the note stays"
+        )
         guard case .alreadyDone(let run) = try await second.lock("nightly").once(in: "1", { _ in 2 }) else {
             Issue.record("it ran twice")
             return

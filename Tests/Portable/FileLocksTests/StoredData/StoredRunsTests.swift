@@ -33,10 +33,11 @@ import Testing
         let daily = try #require(try await service.lock("daily").lastRun())
         #expect(daily.slot == .period(UnixTime(microseconds: 1_798_243_200_000_000)) && daily.end?.code == 0)
         var runs: [String] = []
-        for slot in ["2026-10", "2026-11", "2026-12", "2027-01"] {
+        for slot in ["2026-10", "2026-11", "2027-01"] {
             if case .ran = try await lock.once(in: slot, { _ in }) { runs.append(slot) }
         }
         #expect(runs == ["2027-01"])
+        await #expect(throws: JobFailedError.self) { try await lock.once(in: "2026-12") { _ in } }
         await service.close()
     }
 }

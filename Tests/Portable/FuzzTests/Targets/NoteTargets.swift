@@ -1,7 +1,7 @@
 @testable import DistributedLocks
 
 extension FuzzTarget {
-    /// What other clients have stored of a sequence or a history.
+    /// What other clients have stored of a sequence, a history or displaced slots, and a period as a user writes it.
     static let notes = FuzzTarget(name: "notes") { bytes in
         if case .number(let number) = SequenceNote(bytes) {
             try require(SequenceNote(SequenceNote.bytes(of: number)) == .number(number), "a number is read as written")
@@ -11,6 +11,11 @@ extension FuzzTarget {
                 SequenceLabel(of: Holder(label: label.text(limit: .max))) == label,
                 "a label is read as written"
             )
+        }
+        if let page = SlotPage(bytes) { try require(SlotPage(page.bytes) == page, "slots are read as written") }
+        if let time = WrittenTime(String(decoding: bytes, as: UTF8.self))?.time(in: .utc), time.microseconds >= 0 {
+            let again = WrittenTime(time.shortText(minutesFromUTC: 0))?.time(in: .utc)
+            try require(again == nil || again?.wholeSeconds == time.wholeSeconds, "a time is read as it is shown")
         }
         guard let page = HistoryPage(bytes) else { return }
         let again = HistoryPage(page.bytes)
