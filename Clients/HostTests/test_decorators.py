@@ -47,9 +47,10 @@ class CeleryDecoratorTest(ProgramTests, BrokerTest):
                         task.delay()
                     except TypeError:
                         print("result:", task.delay("orders").get())
+                print("result:", job.run.rerun(None, job, "stock"))
         """)
         self.start_celery("jobs", "--concurrency=1", "--without-mingle")
-        self.expect_results([self.start(*command)], ["job of orders", "skipped: already_done", "locked orders"])
+        self.expect_results([self.start(*command)], ["job of orders", "skipped: already_done", "locked orders", "job of stock"])
         self.assertNotIn(WRONG_ORDER, self.worker.output())
 
 

@@ -5,6 +5,7 @@ from ._errors import (
     AccessDeniedError,
     DlockError,
     InvalidRequestError,
+    JobFailedError,
     LockBusyError,
     LockError,
     LockLostError,
@@ -18,13 +19,15 @@ from ._lease import Lease, PeriodRun, Run
 from ._locks import Locks
 from ._once import OnceScope
 from ._scope import LockScope
-from ._status import LastRun, LockStatus, Participant, Skipped
+from ._status import HoldRecord, LastRun, LockStatus, Participant, Skipped
 
 __all__ = [
     "AccessDeniedError",
     "Campaign",
     "DlockError",
+    "HoldRecord",
     "InvalidRequestError",
+    "JobFailedError",
     "LastRun",
     "Lease",
     "LockBusyError",

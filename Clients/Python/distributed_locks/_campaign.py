@@ -12,6 +12,7 @@ from collections.abc import Awaitable, Callable, Coroutine
 from contextlib import closing
 from typing import TYPE_CHECKING, NoReturn
 
+from ._blocks import enter_block
 from ._canceller import LeaderCanceller
 from ._candidate import Candidate, Election
 from ._client import Client
@@ -21,7 +22,6 @@ from ._lease import Lease
 from ._log import log, warn
 from ._options import LeadOptions, Name
 from ._typing import Self
-from ._warnings import enter_block, warn_once
 
 _USE_RUN_ASYNC = "run() cannot await an async function. Write 'await campaign.run_async(...)'."
 _USE_RUN = "run_async() needs an async function. Pass a plain one to run(), in a thread."
@@ -60,12 +60,13 @@ class Campaign:
         and the campaign goes on. So `term.check()` is safe to call.
 
         After `stop()`, it returns when the function has ended. After `Locks.close()`, it raises LocksClosedError then.
+        In a running event loop, it raises InvalidRequestError at once.
         """
         check_leader(function)
         if inspect.iscoroutinefunction(function):
             raise InvalidRequestError(_USE_RUN_ASYNC)
         if asyncio._get_running_loop() is not None:
-            warn_once("blocked loop", "run() blocks the event loop until the campaign ends. Use run_async(), or a thread.")
+            raise InvalidRequestError("run() would block the event loop until the campaign ends. Use run_async(), or a thread.")
         with closing(Candidate(self._election)) as candidate:
             while term := candidate.next_term():
                 try:

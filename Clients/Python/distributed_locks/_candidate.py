@@ -9,6 +9,7 @@ import asyncio
 import logging
 from contextlib import suppress
 
+from ._blocks import enter_block
 from ._child import Child
 from ._client import Client
 from ._connection import clock
@@ -20,7 +21,7 @@ from ._operations import TermRequest
 from ._options import LeadOptions, Name
 from ._pauses import TermPauses
 from ._tasks import require_asyncio
-from ._warnings import enter_block, warn_of_short_terms
+from ._warnings import warn_of_short_terms
 
 _RESTART_SECONDS = 1.0  # A dlock that dies again and again must not use up a core.
 _PAUSE_STEP_SECONDS = 0.02  # A pause has no request that a stop could wake, so it sleeps in steps.
@@ -151,7 +152,6 @@ class Candidate:
         return child
 
     def _begin_term(self, child: Child, request: TermRequest) -> Lease:
-        self._election.client._warn_of_store(child, request)
         enter_block(child, request)
         term = Lease(child, request)
         log(logging.INFO, f"This process leads {request.title}, in term {term.token}.")

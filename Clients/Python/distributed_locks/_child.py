@@ -34,6 +34,7 @@ class Child:
     _monitor_class: type[MonitorThread] = MonitorThread
 
     def __init__(self, program: Program) -> None:
+        self._store = program.current_store()
         self._connection = Connection(program)
         self._threads = WaitingThreads(self._connection)
         self._tasks = WaitingTasks(self._connection)
@@ -47,10 +48,6 @@ class Child:
             raise
 
     @property
-    def uses_default_store(self) -> bool:
-        return self._connection.uses_default_store
-
-    @property
     def has_died(self) -> bool:
         """Whether the child had started well, and is gone now."""
         connection = self._connection
@@ -58,11 +55,10 @@ class Child:
 
     def has_store_of(self, other: Child) -> bool:
         """Whether both use the same store. False in a fork: the parent can leave a block although this process never does."""
-        return not self._connection.is_inherited() and self._connection.program.has_store_of(other._connection.program)
+        return not self._connection.is_inherited() and self._store == other._store
 
-    def holds_term(self, names: set[bytes]) -> bool:
-        requests = self._connection.requests.copy().values()
-        return any(request.op == "lead" and request.held and request.name_bytes == names for request in requests)
+    def held_requests(self) -> list[Request]:
+        return [request for request in self._connection.requests.copy().values() if request.held]
 
     def is_usable(self, *, sends_at_once: bool) -> bool:
         """Whether the child takes new requests. Raises in a signal handler or finalizer that cannot take the mutex."""
@@ -194,8 +190,7 @@ class Child:
         """Acts as if dlock had reported the loss of the leases of `name`. Returns whether there were any."""
         if self._connection.is_inherited():
             return False
-        requests = self._connection.requests.copy().values()
-        held = [request for request in requests if request.held and name in request.name_bytes]
+        held = [request for request in self.held_requests() if name in request.name_bytes]
         for request in held:
             self.change(partial(request.apply, {"event": "lost", "reason": "revoked", "message": message}))
         return bool(held)

@@ -6,21 +6,14 @@ import sys
 from collections.abc import Callable
 from typing import TypeVar
 
+from ._blocks import refuse_own_lock
 from ._child import CANNOT_ACQUIRE, Child
 from ._errors import DlockError, InvalidRequestError, LockError, LocksClosedError, NotSentError, cannot_open
-from ._operations import JobRequest
 from ._process import current_process, in_uwsgi_master
 from ._program import Program
 from ._request import Request
 from ._tasks import require_asyncio
 from ._uwsgi import MasterChild
-from ._warnings import (
-    waits_for_own_block,
-    warn_if_job_is_blocked,
-    warn_of_default_store,
-    warn_of_local_work,
-    warn_of_own_block,
-)
 
 _Request = TypeVar("_Request", bound=Request)
 _Result = TypeVar("_Result")
@@ -33,11 +26,9 @@ class Client:
     """
 
     _child: Child | None = None
-    _has_warned_of_nesting = False
 
-    def __init__(self, program: Program, *, url_is_none: bool) -> None:
+    def __init__(self, program: Program) -> None:
         self._program = program
-        self._url_is_none = url_is_none
         self._closed = False
 
     def __getstate__(self) -> dict[str, object]:
@@ -55,7 +46,6 @@ class Client:
             if not _try_child(child, request):
                 child = self._child_for(request, blocks_thread=True)
                 child.acquire(request)
-            self._warn_of_store(child, request)
             return result(child, request)
         except BaseException as error:
             child.give_up(request, error)
@@ -66,7 +56,6 @@ class Client:
         child = self._child_for(request, blocks_thread=False)
         try:
             await child.acquire_async(request)
-            self._warn_of_store(child, request)
             return result(child, request)
         except BaseException as error:
             child.give_up(request, error)
@@ -75,23 +64,11 @@ class Client:
     def _child_for(self, request: Request, *, blocks_thread: bool) -> Child:
         try:
             child = self._running_child(sends_at_once=blocks_thread)
+            refuse_own_lock(child, request, blocks_thread=blocks_thread)
         except LockError as error:
             request.named(error)
             raise
-        if not self._has_warned_of_nesting and waits_for_own_block(child, request, blocks_thread=blocks_thread):
-            self._has_warned_of_nesting = True
-            warn_of_own_block(request)
-        if isinstance(request, JobRequest):
-            warn_if_job_is_blocked(child, request, blocks_thread=blocks_thread)
         return child
-
-    def _warn_of_store(self, child: Child, request: Request) -> None:
-        if not child.uses_default_store:
-            return
-        if self._url_is_none:
-            warn_of_default_store()
-        elif request.is_for_all_machines:
-            warn_of_local_work(request)
 
     def _mark_closed(self) -> Child | None:
         with current_process().opening:

@@ -62,8 +62,6 @@ class Connection:
         self.requests: dict[int, Request] = {}
         self.log = current_log()
         self.received_hello = False
-        self.uses_default_store = False
-        self._session_seconds: float | None = None
         self.ready = False  # The monitor thread has sent the requests that waited for the child's `hello`.
         self.closing = False
         self.output_ended = False
@@ -107,7 +105,7 @@ class Connection:
             request.fail(DlockError("dlock does not read its requests. See whether its process is stopped."))
         else:
             self.requests[request.id] = request
-            self._queue(self._first_line(request))
+            self._queue(request.first_line(clock()))
 
     def send_request(self, request: Request) -> None:
         """Submits and flushes. Raises NotSentError if the child has ended, or the program has closed its input."""
@@ -128,12 +126,7 @@ class Connection:
         """Sends the requests that have waited for `hello`."""
         self.ready = True
         for request in list(self.requests.values()):
-            self._send(self._first_line(request))
-
-    def _first_line(self, request: Request) -> bytes:
-        if self._session_seconds is not None:
-            request.use_session_timeout(self._session_seconds)
-        return request.first_line(clock())
+            self._send(request.first_line(clock()))
 
     def release(self, request: Request) -> None:
         if clock() >= request.deadline:
@@ -287,8 +280,6 @@ class Connection:
         elif is_older_than_client(event["version"]):
             self.fail(self.program.too_old(event["version"]))
         else:
-            self.uses_default_store = event.get("default_store") is True
-            self._session_seconds = event.get("session_seconds")
             self.received_hello = True
             self.wake_monitor()
 

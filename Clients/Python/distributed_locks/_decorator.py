@@ -40,11 +40,12 @@ def locked(function: Function, new_scope: Callable[[], _Scope]) -> Function:
             check_result(function, result, "lock")
             return result
 
-    return wrapper_of(function, call_async if inspect.iscoroutinefunction(function) else call)
+    wrapper = wrapper_of(function, call_async if inspect.iscoroutinefunction(function) else call)
+    vars(wrapper).pop("rerun", None)  # Copied from a job below, it would run without this lock.
+    return wrapper
 
 
-def run_if_due(function: Function, new_scope: Callable[[], _JobScope]) -> Function:
-    check_decorated(function, "once")
+def as_job(function: Function, new_scope: Callable[[], _JobScope]) -> Function:
     call_with_run = _passing_run(function)
 
     def call(*arguments: object, **options: object) -> object:

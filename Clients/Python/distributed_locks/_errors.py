@@ -54,6 +54,12 @@ class LockReleasedError(LockError):
     kind = "released"
 
 
+class JobFailedError(LockError):
+    """The named slot of an at-most-once job has had its run, which has failed or was interrupted. Repeat it with `rerun`."""
+
+    kind = "job_failed"
+
+
 class RunNotRecordedError(LockError):
     """At-least-once work has succeeded, but its slot may not be marked. So the work may be repeated.
 
@@ -76,7 +82,7 @@ class AccessDeniedError(LockError):
 
 
 class InvalidRequestError(LockError):
-    """A name, an option or the URL is wrong (`invalid`), or the store cannot do it (`unsupported`)."""
+    """The request or the URL is wrong, or no store is named (`invalid`); or the store cannot do it (`unsupported`)."""
 
     kind = "invalid"
 
@@ -86,8 +92,8 @@ class DlockError(LockError):
 
     If dlock does not answer, a call fails:
 
-    * after 60 s, for the start of dlock, `try_acquire`, `status` and `connect`;
-    * 15 s after its timeout, for a wait that has one;
+    * after 60 s, for the start of dlock, `try_acquire`, `status`, `history` and `connect`;
+    * 15 s after its timeout, for a wait to which you have given one;
     * after 15 s, for a release. The release of a job also gets the rest of its lease, to record the run.
     """
 
@@ -110,6 +116,7 @@ class LocksClosedError(LockError):
 _CLASSES: dict[str, type[LockError]] = {
     "busy": LockBusyError,
     "timed_out": LockTimeoutError,
+    "job_failed": JobFailedError,
     "not_recorded": RunNotRecordedError,
     "unreachable": StoreError,
     "store_failed": StoreError,

@@ -23,16 +23,19 @@ def check_decorated(function: Function, method: str) -> None:
         raise InvalidRequestError(
             f"{method}() decorates functions and methods, not a {type(function).__name__}. Put it directly above the 'def'."
         )
-    if _is_generator(function):
-        raise InvalidRequestError(
-            f"{function!r} is a generator, whose body would run after the release. Take the lock in its consumer."
-        )
+    _refuse_generator(function)
     if _is_task_object(function) or _is_scheduled(function):
         warn_once(
             "decorator order",
             f"@locks.{method}(...) seems to be above the decorator of a task queue or scheduler, which would call "
             f"{_name(function)} without it. Put it directly above the 'def'.",
         )
+
+
+def check_job(function: Function) -> None:
+    """For a function that is passed to a method of `locks.once(...)`."""
+    _require_callable(function, "job")
+    _refuse_generator(function)
 
 
 def check_result(function: Function, result: object, method: str) -> None:
@@ -53,10 +56,7 @@ def check_result(function: Function, result: object, method: str) -> None:
 
 def check_leader(function: Function) -> None:
     """Refuses at the call what would otherwise fail only once a standby leads."""
-    if not callable(function):
-        if inspect.iscoroutine(function):
-            function.close()
-        raise InvalidRequestError(f"Pass the leader's function without calling it; this is a {type(function).__name__}.")
+    _require_callable(function, "leader")
     if _is_generator(function):
         raise InvalidRequestError(f"{function!r} is a generator, whose body would never run. Pass a function without 'yield'.")
     signature = signature_of(function, follow_wrapped=False)
@@ -66,6 +66,20 @@ def check_leader(function: Function) -> None:
         signature.bind(None)
     except TypeError:
         raise InvalidRequestError(f"{_name(function)} must take one argument: the term, which is a Lease.") from None
+
+
+def _require_callable(function: object, role: str) -> None:
+    if not callable(function):
+        if inspect.iscoroutine(function):
+            function.close()
+        raise InvalidRequestError(f"Pass the {role}'s function without calling it; this is a {type(function).__name__}.")
+
+
+def _refuse_generator(function: Function) -> None:
+    if _is_generator(function):
+        raise InvalidRequestError(
+            f"{function!r} is a generator, whose body would run after the release. Take the lock in its consumer."
+        )
 
 
 def _is_generator(function: Function) -> bool:

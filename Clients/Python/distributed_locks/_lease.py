@@ -8,6 +8,7 @@ from contextlib import nullcontext
 from datetime import datetime
 from typing import NoReturn, cast
 
+from ._blocks import enter_block
 from ._canceller import BlockCanceller, LeaderCanceller
 from ._child import Child
 from ._errors import InvalidRequestError, LockError, LockLostError
@@ -17,7 +18,6 @@ from ._request import Request
 from ._status import time_from
 from ._tasks import require_asyncio
 from ._typing import Self
-from ._warnings import enter_block
 
 
 class Lease:

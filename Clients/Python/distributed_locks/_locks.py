@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import os
-from typing import Any, overload
+from typing import overload
 
 from ._campaign import Campaign
 from ._child import Child
@@ -13,16 +13,13 @@ from ._errors import InvalidRequestError, LockBusyError
 from ._exit import release_at_exit
 from ._lease import Lease, PeriodRun, Run
 from ._once import OnceScope
-from ._operations import ConnectRequest, JobRequest, StatusRequest
+from ._operations import ConnectRequest, HistoryRequest, JobRequest, StatusRequest
 from ._options import Duration, LeadOptions, Name, Names, OnceOptions, Options, PeriodOptions, TryOptions, one_name
 from ._program import Program
 from ._request import Request
 from ._scope import LockScope
-from ._status import LockStatus, status_from
+from ._status import HoldRecord, LockStatus, record_from, status_from
 from ._typing import Self, Unpack
-from ._warnings import warn_of_timeout_none
-
-_OMITTED: Any = object()
 
 release_at_exit()
 
@@ -30,12 +27,14 @@ release_at_exit()
 class Locks(Client):
     """The locks of one store. Threads, event loops and forks can share one object.
 
-    `url` is a store's URL or a folder; without it, dlock finds the store as for every command. `dlock` is the path of
-    the program, which starts at the first request as a child process. The default is the one in the wheel, or else the
-    one on PATH. If it is older than this client, each request raises DlockError.
+    `url` is a store's URL, a folder, or "local" for the locks of this user on this machine. Without it, or with None,
+    `DLOCK_STORE` or `/etc/dlock/store` must name the store; otherwise each request raises InvalidRequestError.
 
-    A relative folder starts at the working directory in which you create the `Locks`. Each new child reads
-    `DLOCK_STORE`, the option `dlock` and the files that a URL names again, so write absolute paths there.
+    `dlock` is the path of the program, which starts at the first request as a child process. The default is the one in the
+    wheel, or else the one on PATH. If it is older than this client, each request raises DlockError.
+
+    A relative folder, such as "./locks", starts at the working directory in which you create the `Locks`. Each new child
+    reads the option `dlock` and the files that a URL names again, so write absolute paths there.
 
     **Requests.** Those for one name join its queue in the order of the calls, also after a cancellation. Requests for
     several names or a pool are exempt. A job waits for the earlier releases of its name, but later requests can pass it.
@@ -67,24 +66,21 @@ class Locks(Client):
     dlock's own warnings go to standard error.
     """
 
-    def __init__(self, url: str | os.PathLike[str] | None = _OMITTED, *, dlock: str | os.PathLike[str] | None = None) -> None:
-        url_is_none = url is None  # Most likely an environment variable that is not set.
-        if url is _OMITTED:
-            url = None
+    def __init__(self, url: str | os.PathLike[str] | None = None, *, dlock: str | os.PathLike[str] | None = None) -> None:
         if isinstance(url, os.PathLike):
             url = os.path.abspath(url)
         if url is not None and (not isinstance(url, str) or not url.strip() or "\0" in url):
-            raise InvalidRequestError("The store must be a URL or a folder. Omit it for the default store of dlock.")
-        program = Program(None if dlock is None else os.fspath(dlock), url)
-        super().__init__(program, url_is_none=url_is_none)
+            raise InvalidRequestError("The store must be a URL, a folder or 'local'. Omit it to use DLOCK_STORE.")
+        super().__init__(Program(None if dlock is None else os.fspath(dlock), url))
 
     def lock(self, names: Names, **options: Unpack[Options]) -> LockScope:
         """Holds all of `names` for one `with` or `async with` block, or for each call of a decorated function.
 
         `names` is a `str`, `bytes`, or a list of them: all are held, or none. Call `lock()` anew for each block.
 
-        Locks are not re-entrant: a nested request for the same name waits for itself. The first request that waits for
-        an enclosing block of its own task, thread or greenlet logs a warning.
+        Locks are not re-entrant. Without a timeout, a request that would wait for an enclosing block of its own task, thread
+        or greenlet raises InvalidRequestError. So does a synchronous one in an event loop whose other task holds the lock.
+        A task or thread that the block has started waits for its turn, so the block must not wait for it.
 
         After a loss, leaving the block raises LockLostError. `async with` also cancels the task; synchronous code must
         call `Lease.check()`. Each time is in seconds, or a `timedelta`.
@@ -150,28 +146,32 @@ class Locks(Client):
         `dlock run` share the job if they use its name and period.
 
         An exception counts as a failed run, and so does `sys.exit(0)`. A return counts as a success, so raise if you
-        stop early.
+        stop early. `history` lists the attempts, and `OnceScope` says how to repeat one.
 
-        `with` and `async with` give a `Run`, or None for a skipped job. They have two traps: the block runs in both
-        cases, so do the work under `if run:`; and they do not wait for the lock of a job that has crashed.
+        A call for a named slot returns only once a run has succeeded, so it waits for a run that is under way. If an
+        at-most-once run has failed or was interrupted, it raises JobFailedError. A period is then skipped with `failed`,
+        so that a poll goes on.
+
+        A job raises InvalidRequestError inside a lock of the same name: a block, a term, or an enclosing `dlock`.
+
+        `with` and `async with` give a `Run`, or None for a skipped job. The block runs in both cases, so do the work under
+        `if run:`.
 
         Args:
             each: A calendar period: "hour", "day", "week" or "month". Weeks begin on Monday.
             zone: The time zone of `each`, as a name or a `ZoneInfo`; UTC by default.
             per: A period of this length, in seconds or as a `timedelta`.
             start: An aware `datetime` at which one period of `per` begins; 1970 by default.
-            slot: A name, such as a version. Only the last 13 are remembered, so it is no idempotency key.
+            slot: A name, such as a version. It is remembered for two years.
             guarantee: "at_most_once" (the default) marks the period before the job, so a failed or interrupted run uses
                 it up. "at_least_once" marks it after a job without an exception, so the next call retries a failed run.
-            timeout: Seconds to wait for the lock, or `math.inf`. After that, the job is skipped. The default is 0, but an
-                at-least-once decorator waits for one lease and 5 s, so that a retry outlasts a holder that has died. A
-                call up to 30 s before a period also waits for that period.
+            timeout: Seconds to wait for the lock; None and `math.inf` are no limit. By default, a period that is due waits
+                for one lease and 5 s, to outlast a holder that has died, and a named slot waits without a limit. Then a
+                period is skipped, and a named slot raises LockTimeoutError, or LockBusyError for 0. A call up to 30 s
+                before a period also waits for that period.
             ttl, hold_at_most, label: As for `lock`.
         """
-        request = JobRequest(one_name(name, "once"), options)
-        if "timeout" in options and options["timeout"] is None:
-            warn_of_timeout_none(request)
-        return OnceScope(self, request)
+        return OnceScope(self, JobRequest(one_name(name, "once"), options))
 
     def lead(self, name: Name, **options: Unpack[LeadOptions]) -> Campaign:
         """Elects one leader among all processes. Pass the leader's function to the result's `run` or `run_async`.
@@ -187,7 +187,7 @@ class Locks(Client):
         return Campaign(self, one_name(name, "lead"), options)
 
     def status(self, name: Name) -> LockStatus:
-        """Reads the holders, the waiters and the last run of `name` from the store.
+        """Reads the holders, the waiters, the last run and the last failure of `name` from the store.
 
         A status can be outdated when it arrives, so never use it in place of a lock.
         """
@@ -196,6 +196,14 @@ class Locks(Client):
     async def status_async(self, name: Name) -> LockStatus:
         """Like `status`."""
         return await self._send_async(StatusRequest(one_name(name, "status"), {}), _status)
+
+    def history(self, name: Name) -> tuple[HoldRecord, ...]:
+        """Reads the latest attempts of the job `name`, the oldest first, as `dlock history` does."""
+        return self._send(HistoryRequest(one_name(name, "history"), {}), _history)
+
+    async def history_async(self, name: Name) -> tuple[HoldRecord, ...]:
+        """Like `history`."""
+        return await self._send_async(HistoryRequest(one_name(name, "history"), {}), _history)
 
     def connect(self, *, timeout: Duration | None = None) -> None:
         """Starts dlock and logs in to the store now, and not at the first request. Raises if that fails.
@@ -248,6 +256,11 @@ def _try_request(names: Names, options: TryOptions) -> Request:
 def _status(child: Child, request: StatusRequest) -> LockStatus:
     assert request.answer is not None
     return status_from(request.names[0], request.answer["status"])
+
+
+def _history(child: Child, request: HistoryRequest) -> tuple[HoldRecord, ...]:
+    assert request.answer is not None
+    return tuple(map(record_from, request.answer["history"]))
 
 
 def _no_result(child: Child, request: ConnectRequest) -> None:

@@ -2,21 +2,24 @@
 
 from __future__ import annotations
 
+import inspect
 import logging
 from collections.abc import Callable, Coroutine
 from typing import TYPE_CHECKING, Any, Generic, NoReturn, Protocol, TypeVar, cast, overload
 
+from ._blocks import enter_block
 from ._child import Child
-from ._decorator import run_if_due
+from ._decorator import as_job
 from ._errors import InvalidRequestError
+from ._functions import check_decorated, check_job
 from ._lease import PeriodRun, Run
 from ._log import log
-from ._operations import JobRequest
-from ._options import check_schedule
+from ._operations import JobRequest, RerunRequest
+from ._options import Period, check_schedule
 from ._scope import Scope
 from ._status import Skipped, SkipReason, skipped_from
 from ._typing import ParamSpec
-from ._warnings import enter_block, warn_of_exit_in_job
+from ._warnings import warn_of_exit_in_job
 
 if TYPE_CHECKING:
     import typing_extensions
@@ -26,9 +29,11 @@ if TYPE_CHECKING:
     _Run_contra = TypeVar("_Run_contra", contravariant=True)
     _Owner_contra = TypeVar("_Owner_contra", contravariant=True)
     _Result_co = TypeVar("_Result_co", covariant=True)
+    _Call_co = TypeVar("_Call_co", covariant=True)
     _Owner = TypeVar("_Owner")
     _Result = TypeVar("_Result")
     _Parameters = ParamSpec("_Parameters")
+    _Rest = ParamSpec("_Rest")
     _Async = Coroutine[Any, Any, _Result]
 
     # Unlike a `Callable`, these match only a parameter that is named `run`.
@@ -41,6 +46,28 @@ if TYPE_CHECKING:
             self, owner: _Owner_contra, /, run: _Run_contra, *arguments: _Parameters.args, **options: _Parameters.kwargs
         ) -> _Result_co: ...
 
+    class _Job(Protocol[_Parameters, _Call_co, _Result_co]):
+        """A decorated function. It is a plain function, so an instance binds the call, but not `rerun`."""
+
+        __name__: str
+
+        def __call__(self, *arguments: _Parameters.args, **options: _Parameters.kwargs) -> _Call_co: ...
+
+        def rerun(
+            self, period: Period | None = None, *arguments: _Parameters.args, **options: _Parameters.kwargs
+        ) -> _Result_co: ...
+
+        @overload
+        def __get__(self, instance: None, owner: type, /) -> typing_extensions.Self: ...
+
+        @overload
+        def __get__(
+            self: _Job[typing_extensions.Concatenate[Any, _Rest], _Call_co, _Result_co], instance: object, owner: type, /
+        ) -> Callable[_Rest, _Call_co]: ...
+
+    _PlainJob = _Job[_Parameters, _Result | Skipped, _Result]
+    _AsyncJob = _Job[_Parameters, _Async[_Result | Skipped], _Async[_Result]]
+
 else:
     _Run_co = TypeVar("_Run_co", bound=Run, covariant=True)
 
@@ -52,17 +79,19 @@ class OnceScope(Scope, Generic[_Run_co]):
     out. The options are evaluated once, so a `slot` stays the same for all calls. The rules of `LockScope` apply too: put
     `@app.task` or `@scheduler.scheduled_job` above it.
 
-    Entering gives a `Run` if the job is due, and None if it is skipped. The block runs in both cases. Leaving reports how
-    the run has ended. Here the default timeout is always 0. So with at-least-once, pass one that is longer than the lease:
+    The decorated function has the attribute `rerun(period=None, *arguments, **options)`, which is `OnceScope.rerun` for
+    that function. Await it if the function is async. It passes through no decorator above this one. For a method, pass the
+    instance as the first of `arguments`.
 
     ```python
-    job = locks.once("migration", slot="v2", guarantee="at_least_once", timeout=600)
-    with job as run:
-        if run:
-            migrate()
-        elif job.reason == "busy":
-            raise RuntimeError("The migration has not ended.")
+    @locks.once("invoices", each="day", zone="Europe/Berlin")
+    def send_invoices(run, dry=False): ...
+
+    send_invoices.rerun(period=date(2027, 1, 7), dry=True)
     ```
+
+    Entering gives a `Run` if the job is due, and None if it is skipped. The block runs in both cases. Leaving reports how
+    the run has ended.
     """
 
     _method = "once"
@@ -97,41 +126,116 @@ class OnceScope(Scope, Generic[_Run_co]):
             await self._run.__aexit__(kind, raised, traceback)
 
     @overload
+    def __call__(self, function: _Function[_Run_co, _Parameters, _Async[_Result]]) -> _AsyncJob[_Parameters, _Result]: ...
+
+    @overload
+    def __call__(self, function: _Function[_Run_co, _Parameters, _Result]) -> _PlainJob[_Parameters, _Result]: ...
+
+    @overload
     def __call__(
-        self, function: _Function[_Run_co, _Parameters, _Async[_Result]]
-    ) -> Callable[_Parameters, _Async[_Result | Skipped]]: ...
-
-    @overload
-    def __call__(self, function: _Function[_Run_co, _Parameters, _Result]) -> Callable[_Parameters, _Result | Skipped]: ...
-
-    @overload
-    def __call__(  # type: ignore[overload-overlap]
         self, function: _Method[_Owner, _Run_co, _Parameters, _Async[_Result]]
-    ) -> Callable[typing_extensions.Concatenate[_Owner, _Parameters], _Async[_Result | Skipped]]: ...
+    ) -> _AsyncJob[typing_extensions.Concatenate[_Owner, _Parameters], _Result]: ...
 
     @overload
     def __call__(
         self, function: _Method[_Owner, _Run_co, _Parameters, _Result]
-    ) -> Callable[typing_extensions.Concatenate[_Owner, _Parameters], _Result | Skipped]: ...
+    ) -> _PlainJob[typing_extensions.Concatenate[_Owner, _Parameters], _Result]: ...
 
     @overload
-    def __call__(
-        self, function: Callable[_Parameters, _Async[_Result]]
-    ) -> Callable[_Parameters, _Async[_Result | Skipped]]: ...
+    def __call__(self, function: Callable[_Parameters, _Async[_Result]]) -> _AsyncJob[_Parameters, _Result]: ...
 
     @overload
-    def __call__(self, function: Callable[_Parameters, _Result]) -> Callable[_Parameters, _Result | Skipped]: ...
+    def __call__(self, function: Callable[_Parameters, _Result]) -> _PlainJob[_Parameters, _Result]: ...
 
-    def __call__(self, function: Callable[..., Any]) -> Callable[..., Any]:
+    def __call__(self, function: Callable[..., Any]) -> Any:
         """Lets a call of a plain or async function run it only if the job is due, and return a `Skipped` otherwise.
 
         If the first parameter, or that after `self`, is named `run`, it gets the `Run`. Callers leave it out.
         """
-        client = self._client
-        [name] = self._request.names
-        options = self._request.given_options
-        check_schedule(options)
-        return run_if_due(function, lambda: OnceScope(client, JobRequest(name, options, outlasts_dead_holder=True)))
+        check_schedule(self._request.options)
+        check_decorated(function, "once")
+
+        def rerun(period: Period | None = None, *arguments: object, **options: object) -> object:
+            return self._as_rerun(function, period)(*arguments, **options)
+
+        job: Any = as_job(function, lambda: OnceScope(self._client, JobRequest(self._request.names, self._request.options)))
+        job.rerun = rerun
+        return job
+
+    @overload
+    def rerun(
+        self,
+        function: _Function[_Run_co, _Parameters, _Result],
+        /,
+        period: Period | None = None,
+        *arguments: _Parameters.args,
+        **options: _Parameters.kwargs,
+    ) -> _Result: ...
+
+    @overload
+    def rerun(
+        self,
+        function: Callable[_Parameters, _Result],
+        /,
+        period: Period | None = None,
+        *arguments: _Parameters.args,
+        **options: _Parameters.kwargs,
+    ) -> _Result: ...
+
+    def rerun(self, function: Callable[..., Any], /, period: Period | None = None, *arguments: Any, **options: Any) -> Any:
+        """Calls `function` under the job's lock, even if its slot has had its run, and returns its result.
+
+        A parameter named `run` gets the `Run`, as under the decorator. The run is recorded as the slot's, unless a later
+        period has run. So repeating yesterday leaves today due.
+
+        By default it waits for the lock without a limit. After the job's `timeout`, it raises as `Locks.lock` does.
+
+        Args:
+            function: The job's work. Pass an async function to `rerun_async`.
+            period: A time in a past or present period: a `date`, a `datetime`, or text such as "2027-01-07" or
+                "2027-01-07T03:00". Without an offset, it is in the job's zone. A date prefers the period that begins on that
+                day. A future period raises InvalidRequestError. None repeats a named slot, or the present period; that
+                period must have had a run.
+            arguments: Passed to `function`.
+            options: Passed to `function`.
+        """
+        check_job(function)
+        if inspect.iscoroutinefunction(function):
+            raise InvalidRequestError("rerun() cannot await an async function. Write 'await locks.once(...).rerun_async(...)'.")
+        return self._as_rerun(function, period)(*arguments, **options)
+
+    @overload
+    async def rerun_async(
+        self,
+        function: _Function[_Run_co, _Parameters, _Async[_Result]],
+        /,
+        period: Period | None = None,
+        *arguments: _Parameters.args,
+        **options: _Parameters.kwargs,
+    ) -> _Result: ...
+
+    @overload
+    async def rerun_async(
+        self,
+        function: Callable[_Parameters, _Async[_Result]],
+        /,
+        period: Period | None = None,
+        *arguments: _Parameters.args,
+        **options: _Parameters.kwargs,
+    ) -> _Result: ...
+
+    async def rerun_async(
+        self, function: Callable[..., Any], /, period: Period | None = None, *arguments: Any, **options: Any
+    ) -> Any:
+        """Like `rerun`, for an async function. A loss cancels it."""
+        check_job(function)
+        if not inspect.iscoroutinefunction(function):
+            raise InvalidRequestError("rerun_async() needs an async function. Pass a plain one to rerun(), in a thread.")
+        return await self._as_rerun(function, period)(*arguments, **options)
+
+    def _as_rerun(self, function: Callable[..., Any], period: Period | None) -> Callable[..., Any]:
+        options = {**self._request.options, "period": period}
+        return as_job(function, lambda: OnceScope(self._client, RerunRequest(self._request.names, options)))
 
     def _begin(self, child: Child, request: JobRequest) -> _Run_co | None:
         if request.answer is not None:  # An answer without a grant: there is nothing to run.

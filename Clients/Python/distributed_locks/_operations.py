@@ -3,18 +3,15 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Mapping
 from typing import Any, Literal
 
 from ._errors import LocksClosedError
-from ._options import Name, Names, encode_fields
+from ._options import Names, encode_fields
 from ._request import START_TIMEOUT, Request
 
 Outcome = Literal["not_started", "succeeded", "failed"]
 
-_DEFAULT_TTL_SECONDS = 30.0
-# A store frees the lock of a dead holder a little after its lease: ZooKeeper by up to a tick, which is 2 s by default.
-_LEASE_MARGIN_SECONDS = 5.0
+_JOB_OPTIONS = ("each", "zone", "per", "start", "slot", "guarantee", "timeout", "ttl", "hold_at_most", "label")
 _OVERRUN_SECONDS = 5.0  # How long a leader may take to end its work without a warning.
 
 
@@ -22,38 +19,15 @@ class JobRequest(Request):
     """`once`. If there is nothing to do, it ends with an `answer` and no grant."""
 
     op = "once"
-    option_names = ("each", "zone", "per", "start", "slot", "guarantee", "timeout", "ttl", "hold_at_most", "label")
+    option_names: tuple[str, ...] = _JOB_OPTIONS
     stays_open_after_loss = True  # The release reports how the work has ended.
-    is_for_all_machines = True
     outcome: Outcome | None = "not_started"
     """None while the body runs: dlock counts a release without an outcome as an interruption."""
 
-    def __init__(self, name: Name, options: Mapping[str, Any], *, outlasts_dead_holder: bool = False) -> None:
-        """With `outlasts_dead_holder`, an at-least-once job without a timeout waits a little longer than a lease.
-
-        Otherwise the retry of a job that has crashed would find the lock busy, and be skipped.
-        """
-        self.given_options = options
-        timeout = options.get("timeout")
-        super().__init__(name, {**options, "timeout": 0 if timeout is None else timeout})
-        self._waits_for_lease = outlasts_dead_holder and timeout is None and options.get("guarantee") == "at_least_once"
-        if self._waits_for_lease:
-            self._wait_for_lease(self.options.get("ttl") or _DEFAULT_TTL_SECONDS)
-
-    def use_session_timeout(self, seconds: float) -> None:
-        if self._waits_for_lease:
-            self._wait_for_lease(seconds)
-
-    def _wait_for_lease(self, seconds: float) -> None:
-        self.options = {**self.options, "timeout": seconds + _LEASE_MARGIN_SECONDS}
-        self._fields = self._encode(self.names)
-        self._seconds_to_answer = self._answer_timeout()
-
     def _encode(self, names: Names) -> bytes:
-        options = self.options
-        if options["timeout"] == math.inf:  # For dlock, no timeout means no limit.
-            options = {**options, "timeout": None}
-        return encode_fields(names, options, self.option_names)
+        if "timeout" not in self.options or self.has_timeout:  # Without the option, dlock chooses the wait.
+            return super()._encode(names)
+        return encode_fields(names, {**self.options, "timeout": None}, self.option_names) + b',"no_timeout":true'
 
     def release_line(self) -> bytes:
         if self.outcome is None:
@@ -64,7 +38,22 @@ class JobRequest(Request):
         return not self.answered and now < self.deadline < math.inf
 
     def _is_answer(self, event: dict[str, Any]) -> bool:
-        return "already_done" in event or event.get("error") in ("busy", "timed_out")
+        if "already_done" in event:
+            return True
+        # The caller of a named slot relies on its work when the call returns.
+        return self.options.get("slot") is None and event.get("error") in ("busy", "timed_out")
+
+
+class RerunRequest(JobRequest):
+    """`once` for a slot that may have had its run. It is granted, or fails."""
+
+    option_names = (*_JOB_OPTIONS, "period")
+
+    def _encode(self, names: Names) -> bytes:
+        return super()._encode(names) + b',"rerun":true'
+
+    def _is_answer(self, event: dict[str, Any]) -> bool:
+        return False
 
 
 class TermRequest(Request):
@@ -72,7 +61,6 @@ class TermRequest(Request):
 
     op = "lead"
     option_names = ("ttl", "label")
-    is_for_all_machines = True
     stays_open_after_loss = True  # For `warning_after`.
     _overrun = 0.0
 
@@ -120,6 +108,14 @@ class StatusRequest(_Query):
 
     def _is_answer(self, event: dict[str, Any]) -> bool:
         return "status" in event
+
+
+class HistoryRequest(_Query):
+    op = "history"
+    option_names = ()
+
+    def _is_answer(self, event: dict[str, Any]) -> bool:
+        return "history" in event
 
 
 class ConnectRequest(_Query):

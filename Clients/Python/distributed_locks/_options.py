@@ -8,7 +8,7 @@ from __future__ import annotations
 import json
 import reprlib
 from collections.abc import Callable, Mapping, Sequence
-from datetime import datetime, timedelta, timezone, tzinfo
+from datetime import date, datetime, timedelta, timezone, tzinfo
 from typing import Any, Literal, TypedDict, Union, get_args
 
 from ._errors import InvalidRequestError
@@ -16,6 +16,7 @@ from ._errors import InvalidRequestError
 Name = Union[str, bytes]
 Names = Union[str, bytes, Sequence[Name]]
 Duration = Union[float, timedelta]
+Period = Union[date, datetime, str]
 CalendarPeriod = Literal["hour", "day", "week", "month"]
 
 _MAX_BYTES = 2**20 - 128  # The rest of the line is for `op`, `id` and `clock`.
@@ -111,6 +112,14 @@ def _time(option: str, value: object) -> float:
     return value.timestamp()
 
 
+def _period(option: str, value: object) -> str:
+    if isinstance(value, date):
+        return value.isoformat()
+    if not isinstance(value, str):
+        raise InvalidRequestError(f"{option} must be a date, a datetime, or text such as '2027-01-07'; not {_shown(value)}.")
+    return value
+
+
 def _zone(option: str, value: object) -> str:
     if value is timezone.utc:
         return "UTC"
@@ -145,6 +154,7 @@ _FIELDS: dict[str, tuple[str, Callable[[str, object], object]]] = {
     "start": ("from_seconds", _time),
     "slot": ("slot", _text),
     "guarantee": ("guarantee", _text),
+    "period": ("period", _period),
 }
 
 

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import errno
 import os
+import re
 import shutil
 import subprocess
 import sys
@@ -24,6 +25,8 @@ _INSTALL = (
 )
 _EXHAUSTED = (errno.EAGAIN, errno.EMFILE, errno.ENFILE, errno.ENOMEM)
 _BUNDLED = os.path.join(os.path.dirname(os.path.abspath(__file__)), "bin", "dlock")
+# Other text stays as it is, so that dlock can refuse it: `db1:6379/0` or `~/locks` must not become a folder.
+_RELATIVE_FOLDER = re.compile(r"\.\.?/.*|[\w.-]+/([\w.-]+/)*[\w.-]*")
 
 
 class Program:
@@ -33,13 +36,14 @@ class Program:
         if path is None:
             path = _BUNDLED if os.path.exists(_BUNDLED) else "dlock"
         self._path = path
-        self._url = url
         # After a chdir, a relative folder must still name the same store.
-        is_relative = url is not None and not url.startswith("/") and "://" not in url
-        self._folder = os.getcwd() if is_relative else None
+        if url is not None and _RELATIVE_FOLDER.fullmatch(url):
+            url = os.path.join(os.getcwd(), url.removeprefix("./"))
+        self._url = url
 
-    def has_store_of(self, other: Program) -> bool:
-        return self._url == other._url and self._folder == other._folder
+    def current_store(self) -> str | None:
+        """What names the store of a child that starts now. None leaves that to the machine's file."""
+        return self._url or os.environ.get("DLOCK_STORE") or None
 
     def start(self, popen: type[subprocess.Popen[bytes]], channel: Channel) -> subprocess.Popen[bytes]:
         """Starts the child on the far ends of `channel`. The child releases its locks when `--owner`, this process, ends."""
@@ -57,7 +61,6 @@ class Program:
                     stdin=channel.child_input.socket().fileno(),
                     stdout=channel.child_output.socket().fileno(),
                     env=environment,
-                    cwd=self._folder,
                     start_new_session=True,
                 )
             except DescriptorLost:
@@ -76,8 +79,6 @@ class Program:
     def _start_failure(self, error: OSError | ValueError) -> DlockError:
         if isinstance(error, OSError) and error.errno in _EXHAUSTED:
             return cannot_open(error)
-        if isinstance(error, OSError) and self._folder is not None and error.filename == self._folder:
-            return DlockError(f"The folder passed to Locks() is relative to a directory that cannot be used ({error}).")
         return self.unusable(f"cannot be started ({error})")
 
     def unusable(self, problem: str) -> DlockError:

@@ -18,6 +18,7 @@ import copy
 import enum
 import itertools
 import math
+import weakref
 from collections.abc import Callable, Mapping
 from typing import Any, TypeVar
 
@@ -61,6 +62,7 @@ class Request:
     can_queue = True
     asked_to_end = False  # The work should end, although the lock is still held.
     answer: dict[str, Any] | None = None  # The `ended` of a request that has its result without a grant.
+    block_task: weakref.ref[asyncio.Task[object]] | None = None  # The task that has entered its block.
 
     def __init__(self, names: Names, options: Mapping[str, Any]) -> None:
         self.id = next(_ids)
@@ -91,9 +93,9 @@ class Request:
         return set(map(name_bytes, self.names))
 
     @property
-    def is_for_all_machines(self) -> bool:
-        """Whether it is usually meant to be shared with other machines or users, as a pool is."""
-        return bool(self.options.get("one_of"))
+    def has_timeout(self) -> bool:
+        """Whether the caller has limited the wait."""
+        return self.options.get("timeout") not in (None, math.inf)
 
     @property
     def held(self) -> bool:
@@ -142,9 +144,6 @@ class Request:
     def is_recording(self, now: float) -> bool:
         """Whether the answer to the release can rightly be late: dlock retries recording a job's run while the lease lasts."""
         return False
-
-    def use_session_timeout(self, seconds: float) -> None:
-        """Called before the request is sent, if the store has a session whose timeout replaces `ttl`."""
 
     def handle_close(self) -> None:
         """Called, possibly more than once, when the program has closed its `Locks`."""

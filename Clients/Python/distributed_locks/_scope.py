@@ -1,7 +1,7 @@
 """The result of `Locks.lock`, which holds a lock for one block, and what it shares with that of `Locks.once`.
 
 Entering the block sends the request, and leaving it releases the lock. A scope has one request, and so serves one block.
-`enter_block` records the block, for the warning that a thread or task waits for its own lock.
+`enter_block` records the block, so that a thread or task cannot wait for its own lock.
 """
 
 from __future__ import annotations
@@ -9,13 +9,13 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import TypeVar
 
+from ._blocks import enter_block
 from ._client import Client
 from ._decorator import locked
 from ._errors import InvalidRequestError
 from ._lease import Lease
 from ._request import Request
 from ._typing import ParamSpec
-from ._warnings import enter_block
 
 _Parameters = ParamSpec("_Parameters")
 _Result = TypeVar("_Result")

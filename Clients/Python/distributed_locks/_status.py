@@ -1,4 +1,4 @@
-"""What `Locks.status` and a skipped job return. A value that the store does not know is None."""
+"""What `Locks.status`, `Locks.history` and a skipped job return. A value that the store does not know is None."""
 
 from __future__ import annotations
 
@@ -38,7 +38,10 @@ class Participant:
 
 @dataclass(frozen=True)
 class LastRun:
-    """The last recorded run of a job. `state` is "running", "ended", "interrupted" or "unknown"."""
+    """The last recorded run of a job. `state` is "running", "ended", "interrupted" or "unknown".
+
+    `failed` is True if the run has ended with an exit code other than 0, or was interrupted.
+    """
 
     slot: str
     state: str
@@ -48,11 +51,40 @@ class LastRun:
     host: str | None = None
     pid: int | None = None
     label: str | None = None
+    failed: bool = False
+
+
+@dataclass(frozen=True)
+class HoldRecord:
+    """An attempt of a job, or a command of `dlock run --record`. The fields are those of `dlock history --json`.
+
+    `state` is "running", "ended", "lost", "held_too_long" or "interrupted". The `exit_code` of a function is 0 if it has
+    returned, and 1 if it has raised. Only a job has a `slot`: its name, or the start of its period in ISO 8601, which
+    `rerun` takes as its `period`.
+    """
+
+    state: str
+    slot: str | None = None
+    began: datetime | None = None
+    duration_seconds: float | None = None
+    waiting_seconds: float | None = None
+    exit_code: int | None = None
+    token: int | None = None
+    sequence: int | None = None
+    resource: str | None = None
+    host: str | None = None
+    pid: int | None = None
+    user: str | None = None
+    label: str | None = None
+    replaced: bool = False
 
 
 @dataclass(frozen=True)
 class LockStatus:
-    """A snapshot, which can be out of date when it arrives. `waiters` are in the order of the queue."""
+    """A snapshot, which can be out of date when it arrives. `waiters` are in the order of the queue.
+
+    `last_failure` is the latest attempt of a job that has failed, with either guarantee.
+    """
 
     name: str | bytes
     held: bool
@@ -60,6 +92,7 @@ class LockStatus:
     waiters: tuple[Participant, ...] = ()
     server: str | None = None
     last_run: LastRun | None = None
+    last_failure: HoldRecord | None = None
 
 
 class Skipped(str):
@@ -70,9 +103,11 @@ class Skipped(str):
     """
 
     reason: SkipReason
-    """`already_done` if the slot has its run, which may have failed or may still run. `busy` if another has the lock,
-    and the job is still due.
+    """`already_done` if the slot has its run. That of a period may have failed, or may still run. `busy` if another has
+    the lock, and the period is still due. A named slot is skipped only after a success.
     """
+    failed: bool
+    """Whether the period's run has failed, or was interrupted. The text then says so."""
     last_run: LastRun | None
     """The run that has used up the slot. None if the lock was busy."""
 
@@ -81,11 +116,13 @@ class Skipped(str):
 
 
 def skipped_from(answer: dict[str, Any]) -> Skipped:
-    run = answer.get("already_done")
+    run = _last_run(answer.get("already_done"))
     reason: SkipReason = "busy" if run is None else "already_done"
-    skipped = Skipped(f"skipped: {reason}")
+    failed = run is not None and run.failed
+    skipped = Skipped(f"skipped: {reason} (its run has failed)" if failed else f"skipped: {reason}")
     skipped.reason = reason
-    skipped.last_run = _last_run(run)
+    skipped.failed = failed
+    skipped.last_run = run
     return skipped
 
 
@@ -97,7 +134,12 @@ def status_from(name: str | bytes, members: dict[str, Any]) -> LockStatus:
         waiters=tuple(map(_participant, members["waiters"])),
         server=members.get("server"),
         last_run=_last_run(members.get("last_run")),
+        last_failure=record_from(members["last_failure"]) if "last_failure" in members else None,
     )
+
+
+def record_from(members: dict[str, Any]) -> HoldRecord:
+    return HoldRecord(**_known(HoldRecord, members))
 
 
 def time_from(text: str) -> datetime | None:
@@ -127,7 +169,7 @@ def _participant(members: dict[str, Any]) -> Participant:
     return Participant(**_known(Participant, members))
 
 
-def _known(kind: type[Participant | LastRun], members: dict[str, Any]) -> dict[str, Any]:
+def _known(kind: type[Participant | LastRun | HoldRecord], members: dict[str, Any]) -> dict[str, Any]:
     """Converts the members that `kind` has. A later dlock may send more."""
     known = {key: value for key, value in members.items() if key in kind.__dataclass_fields__}
     for key, convert in _CONVERSIONS.items():

@@ -177,7 +177,7 @@ class LocksTest(unittest.TestCase):
 
     @contextmanager
     def held_by_rival(self, name):
-        """Unlike a block of `rival`, it causes no warning that this thread waits for itself."""
+        """Unlike a block of `rival`, it lets this thread wait for the lock, and start a job of that name."""
         lease = self.rival.acquire(name)
         try:
             yield

@@ -11,7 +11,7 @@ from unittest import mock
 
 from distributed_locks import InvalidRequestError, LockBusyError, LockLostError, LockReleasedError, Locks, LockTimeoutError
 
-from .support import DLOCK, LocksTest, recorded_warnings
+from .support import DLOCK, LocksTest
 
 
 class APITests(LocksTest):
@@ -31,9 +31,8 @@ class APITests(LocksTest):
         with self.locks.try_acquire("a"):
             self.assertIsNone(self.locks.try_acquire("a"))
             self.assertRaises(LockBusyError, self.locks.acquire, "a", timeout=0)
-            with recorded_warnings() as caught:
-                self.assertRaises(LockTimeoutError, self.locks.acquire, "a", timeout=0.05)
-        self.assertIn("not re-entrant", caught[0])
+            self.assertRaises(LockTimeoutError, self.locks.acquire, "a", timeout=0.05)
+            self.assertRaisesRegex(InvalidRequestError, "not re-entrant", self.locks.acquire, "a")
 
     def test_readers_and_permits_can_be_acquired(self):
         with self.locks.lock("a", shared=True), self.locks.lock("a", shared=True):

@@ -221,10 +221,9 @@ class AsyncRunTests(LocksTest):
                 await self.locks.lead("a").run_async(lambda term: term.wait_lost())
             with self.assertRaises(asyncio.CancelledError):
                 await self.locks.lead("a").run_async(leak_cancellation)
-            stopped.run(print)
-        self.assertEqual(len(caught), 3)
+            self.assertRaisesRegex(InvalidRequestError, "would block the event loop", stopped.run, print)
+        self.assertEqual(len(caught), 2)
         self.assertIn("has raised CancelledError", caught[1])
-        self.assertIn("run() blocks the event loop", caught[2])
 
     @in_loop
     async def test_a_close_cancels_the_function(self):

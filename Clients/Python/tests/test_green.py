@@ -151,7 +151,7 @@ class Green:
         """)
 
     def test_a_log_handler_runs_in_a_greenlet_and_can_take_a_lock(self):
-        """The nested request for "a" causes the warning that reaches the handler."""
+        """The returned generator causes the warning that reaches the handler."""
         self.assert_prints(["True"], """
             import logging
             threads = []
@@ -161,8 +161,7 @@ class Green:
             handler = logging.Handler()
             handler.emit = emit
             logging.getLogger("distributed_locks").addHandler(handler)
-            with locks.lock("a"):
-                outcome(locks.acquire, "a", timeout=0.01)
+            locks.lock("a")(lambda: (step for step in ()))()
             while not threads:
                 time.sleep(0.01)
             print(threads == [threading.get_native_id()])

@@ -13,6 +13,7 @@ from distributed_locks import (
     Campaign,
     DlockError,
     InvalidRequestError,
+    JobFailedError,
     LastRun,
     Lease,
     LockBusyError,
@@ -38,6 +39,7 @@ KINDS = {
     AccessDeniedError: "denied",
     DlockError: "dlock",
     InvalidRequestError: "invalid",
+    JobFailedError: "job_failed",
     LockBusyError: "busy",
     LockLostError: "lost",
     LockReleasedError: "released",
@@ -73,7 +75,7 @@ class NameTests(unittest.TestCase):
         inspect.signature(testing.simulate_loss).bind(locks=None, name="a")
         for takes_names in (Locks.lock, Locks.acquire, Locks.acquire_async, Locks.try_acquire, Locks.try_acquire_async):
             inspect.signature(takes_names).bind(None, names="a")
-        for takes_name in (Locks.once, Locks.lead, Locks.status, Locks.status_async):
+        for takes_name in (Locks.once, Locks.lead, Locks.status, Locks.status_async, Locks.history, Locks.history_async):
             inspect.signature(takes_name).bind(None, name="a")
         for waits in (Locks.connect, Locks.connect_async, Lease.wait_lost, Lease.wait_lost_async):
             inspect.signature(waits).bind(None, timeout=None)

@@ -6,18 +6,17 @@
 import asyncio
 import inspect
 import json
+import math
 import pickle
-import shlex
-from datetime import timedelta
-from unittest import mock
 
-from distributed_locks import InvalidRequestError, LockLostError, PeriodRun, Skipped
-from distributed_locks._request import Request
+from distributed_locks import InvalidRequestError, JobFailedError, LockLostError, PeriodRun, Skipped
+from distributed_locks._operations import JobRequest
 from distributed_locks.testing import simulate_loss
 
-from .support import DLOCK, LocksTest, say_hello
+from .support import LocksTest, recorded_warnings
 from .test_asyncio import for_ever, in_loop
 
+LONG_PERIOD = {"per": 1000 * 86400}
 AT_LEAST_ONCE = {"slot": "1", "guarantee": "at_least_once"}
 
 
@@ -25,7 +24,7 @@ class JobDecoratorTests(LocksTest):
     def test_only_the_first_call_runs_and_the_others_say_why(self):
         calls = []
 
-        @self.locks.once("a", slot="1")
+        @self.locks.once("a", **LONG_PERIOD, timeout=0)
         def send(number):
             self.assert_held("a")
             calls.append(number)
@@ -36,8 +35,8 @@ class JobDecoratorTests(LocksTest):
         self.assertEqual(send(2), 2)
         done = send(3)
         self.assertEqual(calls, [2])
-        self.assertEqual((busy.reason, busy.last_run), ("busy", None))
-        self.assertEqual((done.reason, done.last_run.exit_code), ("already_done", 0))
+        self.assertEqual((busy.reason, busy.failed, busy.last_run), ("busy", False, None))
+        self.assertEqual((done.reason, done.failed, done.last_run.exit_code), ("already_done", False, 0))
         self.assertIsInstance(done, Skipped)
         self.assertFalse(done)
 
@@ -93,37 +92,45 @@ class JobDecoratorTests(LocksTest):
         self.assertRaisesRegex(InvalidRequestError, "returned a coroutine", decorate(lambda: for_ever()))
         self.assertEqual(decorate(lambda: "ran")(), "ran")
 
-    def test_at_least_once_waits_for_a_holder_that_ends_without_success(self):
-        job = self.locks.once("a", **AT_LEAST_ONCE, ttl=600)(lambda: "ran")
-        with self.held_by_rival("a"):
-            retry = self.threads.submit(job)
+    def test_after_a_failure_a_named_slot_raises_and_a_period_says_so(self):
+        migrate = self.locks.once("a", slot="1")(lambda: 1 / 0)
+        self.assertRaises(ZeroDivisionError, migrate)
+        with self.assertRaises(JobFailedError) as caught:
+            migrate()
+        self.assertEqual((caught.exception.kind, caught.exception.name), ("job_failed", "a"))
+
+        report = self.locks.once("b", **LONG_PERIOD)(lambda: 1 / 0)
+        self.assertRaises(ZeroDivisionError, report)
+        with recorded_warnings():
+            skipped = report()
+        self.assertEqual(skipped, "skipped: already_done (its run has failed)")
+        self.assertEqual((skipped.reason, skipped.failed, skipped.last_run.failed), ("already_done", True, True))
+
+    def test_a_due_job_waits_for_the_holder_by_default(self):
+        for name, options in [("slot", {"slot": "1"}), ("period", {**LONG_PERIOD, "ttl": 600})]:
+            with self.held_by_rival(name):
+                waiter = self.threads.submit(self.locks.once(name, **options)(lambda: "ran"))
+                self.wait_for_waiters(name, 1)
+            self.assertEqual(waiter.result(), "ran")
+
+    def test_a_named_slot_waits_for_its_run(self):
+        with self.rival.once("a", slot="1"):
+            waiter = self.threads.submit(self.locks.once("a", slot="1")(self.fail))
             self.wait_for_waiters("a", 1)
-        self.assertEqual(retry.result(), "ran")
+        self.assertEqual(waiter.result().last_run.exit_code, 0)
 
-    def test_at_least_once_skips_the_job_if_its_holder_lives(self):
-        self.patch("_operations._LEASE_MARGIN_SECONDS", 0)
-        job = self.locks.once("a", **AT_LEAST_ONCE, ttl=1)(self.fail)
-        with self.held_by_rival("a"):
-            self.assertEqual(job().reason, "busy")
-
-    def sent_timeout(self, locks, **options):
-        with mock.patch.object(Request, "first_line", autospec=True, side_effect=Request.first_line) as first_line:
-            locks.once("a", **options)(lambda: None)()
-        request, clock = first_line.call_args.args
-        return json.loads(request.first_line(clock))["timeout_seconds"]
-
-    def test_only_at_least_once_waits_by_default_and_for_a_lease_and_a_margin(self):
-        self.assertEqual(self.sent_timeout(self.locks, slot="1"), 0)
-        self.assertEqual(self.sent_timeout(self.locks, **AT_LEAST_ONCE), 35)
-        self.assertEqual(self.sent_timeout(self.locks, **AT_LEAST_ONCE, ttl=timedelta(minutes=1)), 65)
-        self.assertEqual(self.sent_timeout(self.locks, **AT_LEAST_ONCE, timeout=0), 0)
-
-    def test_a_session_timeout_replaces_the_lease(self):
-        hello = say_hello(session_seconds=40)
-        locks = self.open(self.script("fake-hello", f'{hello}; exec {shlex.quote(DLOCK)} "$@"'))
-        # The first request is made before dlock has started.
-        for _ in range(2):
-            self.assertEqual(self.sent_timeout(locks, **AT_LEAST_ONCE, ttl=6), 45)
+    def test_only_a_timeout_that_is_given_is_sent_and_limits_the_time_for_an_answer(self):
+        cases = [
+            ({}, {}, True),
+            ({"timeout": None}, {"no_timeout": True}, True),
+            ({"timeout": math.inf}, {"no_timeout": True}, True),
+            ({"timeout": 0}, {"timeout_seconds": 0}, False),
+        ]
+        for options, fields, keeps_waiting in cases:
+            request = JobRequest("a", options)
+            self.assertEqual({key: value for key, value in json.loads(request.first_line(0)).items() if "timeout" in key}, fields)
+            request.pass_time(10**6)
+            self.assertEqual(request.waiting, keeps_waiting)
 
     @in_loop
     async def test_an_async_function_runs_once_and_a_loss_cancels_it(self):

@@ -102,20 +102,15 @@ class UsageWarningTests(LocksTest):
         setup = "import logging, sys; logging.basicConfig(stream=sys.stdout)"
         return " ".join(self.run_program(text, before_import=setup, **options))
 
-    def test_a_slot_that_displaces_a_recent_one(self):
+    def test_a_period_whose_run_has_failed(self):
         output = self.output_of("""
-            for slot in range(14):
-                with locks.once("a", slot=str(slot)):
-                    pass
+            from contextlib import suppress
+            for _ in range(3):
+                with suppress(ZeroDivisionError):
+                    locks.once("a", per=1000 * 86400)(lambda: 1 / 0)()
         """)
-        self.assertEqual(output.count("Slots are no idempotency keys"), 1, output)
-
-    def test_a_job_that_is_skipped_for_an_enclosing_dlock(self):
-        program = """
-            with locks.once("a", slot="1") as run:
-                assert run is None
-        """
-        self.assertIn('the job "a" is skipped, since an enclosing dlock', self.output_of(program, under_lock="a"))
+        self.assertEqual(output.count("WARNING:distributed_locks:"), 1, output)
+        self.assertIn("failed", output)
 
     def test_a_wait_for_an_enclosing_dlock(self):
         program = """

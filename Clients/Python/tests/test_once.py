@@ -16,11 +16,11 @@ from datetime import datetime, timedelta, timezone
 from unittest import mock
 from zoneinfo import ZoneInfo
 
-from distributed_locks import InvalidRequestError, LockLostError
+from distributed_locks import InvalidRequestError, JobFailedError, LockBusyError, LockLostError, LockTimeoutError
 from distributed_locks._request import Request
 from distributed_locks.testing import simulate_loss
 
-from .support import WAIT, LocksTest, recorded_warnings, wait_until
+from .support import WAIT, LocksTest, wait_until
 from .test_asyncio import for_ever, in_loop
 from .test_threads import at_step, interrupt
 
@@ -44,8 +44,8 @@ class OnceTests(LocksTest):
             self.assertTrue(run)
             self.assertEqual((run.period_start, run.period_end), (start, start + timedelta(seconds=YEAR)))
             self.assert_held("a")
-            with recorded_warnings(), self.rival.once("a", per=YEAR, start=start) as other:
-                self.assertIsNone(other)
+            other = self.rival.once("a", per=YEAR, start=start)(self.fail)
+            self.assertEqual(self.threads.submit(other).result().reason, "already_done")
         with self.locks.once("a", per=YEAR, start=start) as run:
             self.assertIsNone(run)
         self.assertEqual(self.last_run(), ("ended", 0))
@@ -92,21 +92,21 @@ class OnceTests(LocksTest):
         with self.locks.once("b", slot="1") as run:
             self.assertEqual((run.period_start, run.period_end), (None, None))
 
-    def test_a_busy_lock_is_no_error_and_uses_up_nothing(self):
-        lease = self.rival.acquire("a")
-        for timeout in (0, 0.01):
-            with self.locks.once("a", slot="1", timeout=timeout) as run:
-                self.assertIsNone(run)
-        lease.release()
+    def test_a_busy_lock_is_an_error_only_for_a_named_slot_and_uses_up_nothing(self):
+        with self.held_by_rival("a"):
+            for timeout, error in [(0, LockBusyError), (0.01, LockTimeoutError)]:
+                with self.locks.once("a", per=YEAR, timeout=timeout) as run:
+                    self.assertIsNone(run)
+                self.assertRaises(error, self.locks.once("a", slot="1", timeout=timeout)(self.fail))
         self.assertTrue(self.is_due())
 
     def test_only_an_at_least_once_job_is_retried_after_an_exception(self):
-        for guarantee, is_retried in [("at_most_once", False), ("at_least_once", True)]:
+        for guarantee in ("at_most_once", "at_least_once"):
             with self.assertRaises(KeyError), self.locks.once(guarantee, slot="1", guarantee=guarantee):
                 raise KeyError
-            self.assertEqual(self.is_due(guarantee, guarantee=guarantee), is_retried)
-            self.assertFalse(self.is_due(guarantee, guarantee=guarantee))
+        self.assertRaises(JobFailedError, self.is_due, "at_most_once")
         self.assertEqual(self.rival.status("at_most_once").last_run.exit_code, 1)
+        self.assertEqual([self.is_due("at_least_once", guarantee="at_least_once") for _ in range(2)], [True, False])
 
     def test_a_program_that_exits_in_the_block_has_an_interrupted_run(self):
         self.run_program("""
@@ -114,6 +114,7 @@ class OnceTests(LocksTest):
                 os._exit(0)
         """)
         self.assertEqual(self.last_run(), ("interrupted", None))
+        self.assertRaises(JobFailedError, self.is_due)
 
     def test_only_the_end_of_the_block_releases_a_run(self):
         with self.locks.once("a", slot="1", guarantee="at_least_once") as run:
@@ -146,7 +147,7 @@ class OnceTests(LocksTest):
 
     def test_the_scope_says_why_its_job_was_skipped(self):
         def reason():
-            job = self.locks.once("a", slot="1")
+            job = self.locks.once("a", per=YEAR, timeout=0)
             with job:
                 return job.reason
 

@@ -6,12 +6,12 @@ Each `type: ignore` marks a mistake that must be reported: the check fails if on
 from __future__ import annotations
 
 import math
-from datetime import datetime, timedelta
+from datetime import date, datetime, timedelta
 from zoneinfo import ZoneInfo
 
 from typing_extensions import assert_type
 
-from distributed_locks import Lease, Locks, OnceScope, PeriodRun, Run, Skipped
+from distributed_locks import HoldRecord, Lease, Locks, OnceScope, PeriodRun, Run, Skipped
 
 locks = Locks()
 
@@ -64,6 +64,34 @@ async def jobs() -> None:
     assert_type(await Jobs().with_run_async(1), int | Skipped)
     with_run("1")  # type: ignore[arg-type]
     with_wrong_run()  # type: ignore[call-arg]
+
+
+async def reruns() -> None:
+    assert_type(plain.rerun(date(2027, 1, 7), 1), int)
+    assert_type(with_run.rerun(period="2027-01-07", count=1), datetime)
+    assert_type(await plain_async.rerun(count=1), int)
+    assert_type(await with_run_async.rerun(datetime.now(ZoneInfo("UTC")), 1), int)
+    assert_type(Jobs.with_run.rerun("2027-01-07", Jobs(), 1), int)
+    plain.rerun(1, 1)  # type: ignore[arg-type]
+    plain.rerun(count="1")  # type: ignore[arg-type]
+    Jobs().with_run.rerun("2027-01-07", 1)  # type: ignore[attr-defined]
+
+
+def bill(run: PeriodRun, count: int) -> int:
+    return count
+
+
+async def migrate(count: int) -> int:
+    return count
+
+
+async def reruns_of_a_changing_name(name: str) -> None:
+    assert_type(locks.once(name, each="day").rerun(bill, period="2027-01-07", count=1), int)
+    assert_type(await locks.once(name, slot="1").rerun_async(migrate, count=1), int)
+    await locks.once(name, each="day").rerun_async(bill, count=1)  # type: ignore[call-overload]
+    assert_type(locks.history(name), tuple[HoldRecord, ...])
+    assert_type(await locks.history_async(name), tuple[HoldRecord, ...])
+    assert_type(locks.status(name).last_failure, HoldRecord | None)
 
 
 def blocks() -> OnceScope:
