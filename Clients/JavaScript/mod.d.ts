@@ -83,7 +83,10 @@ export interface Lease extends AsyncDisposable {
 export interface OnceOptions extends Pick<LockOptions, "ttlMs" | "holdAtMostMs" | "label" | "signal"> {
     /** Whether a failed or interrupted run uses up its period (the default), or is retried by the next call. */
     guarantee?: "at_most_once" | "at_least_once" | undefined;
-    /** How long to wait while others have the lock. The default is 0; `Infinity` is no limit. */
+    /**
+     * How long to wait while others have the lock; `Infinity` is no limit. By default, a period that is due waits for
+     * one lease and 5 s, to outlast a holder that has died. A named slot and `rerun` wait without a limit.
+     */
     timeoutMs?: number | undefined;
 }
 
@@ -114,13 +117,25 @@ export type PeriodOptions = CalendarOptions | FixedPeriodOptions;
 
 /** A job for a slot that the caller names, such as a version. */
 export interface SlotOptions extends OnceOptions {
-    /** One run for this name. */
+    /** One run for this name, which is remembered for two years. */
     slot: string;
     each?: undefined;
     zone?: undefined;
     perMs?: undefined;
     start?: undefined;
 }
+
+/** A job for each period, and the period that `rerun` runs. */
+export type RerunOptions = PeriodOptions & {
+    /**
+     * A time in a past or present period. Text such as `2027-01-07` or `2027-01-07T03:00` is in the job's zone, unless
+     * it ends with `Z` or an offset. Prefer that to a `Date`: `new Date("2027-01-07")` is 6 January in New York.
+     *
+     * A date prefers the period that begins on that day. Without this option, the present period is repeated, and must
+     * have had a run.
+     */
+    period?: string | Date | undefined;
+};
 
 /** The lease of a job's body. */
 export interface Run extends Lease {
@@ -146,13 +161,32 @@ export interface PeriodRun extends Run {
 }
 
 /**
- * Whether `once` has run its body. A run that is `already_done` may have failed, or may still be in progress. With
- * `busy`, others have the lock.
+ * Whether `once` has run its body. The run of a period that is `already_done` may still be in progress; `failed` says
+ * that it has failed, or was interrupted. With `busy`, others have the lock, and the period is still due. A named slot
+ * is skipped only after a success.
  */
 export type OnceResult<T> =
-    | { readonly ran: true; readonly value: T; readonly reason?: undefined; readonly lastRun?: undefined }
-    | { readonly ran: false; readonly value?: undefined; readonly reason: "already_done"; readonly lastRun: LastRun }
-    | { readonly ran: false; readonly value?: undefined; readonly reason: "busy"; readonly lastRun?: undefined };
+    | {
+        readonly ran: true;
+        readonly value: T;
+        readonly reason?: undefined;
+        readonly failed?: undefined;
+        readonly lastRun?: undefined;
+    }
+    | {
+        readonly ran: false;
+        readonly value?: undefined;
+        readonly reason: "already_done";
+        readonly failed: boolean;
+        readonly lastRun: LastRun;
+    }
+    | {
+        readonly ran: false;
+        readonly value?: undefined;
+        readonly reason: "busy";
+        readonly failed: false;
+        readonly lastRun?: undefined;
+    };
 
 /** A recorded run of a job. Unknown members are left out. */
 export interface LastRun {
@@ -164,9 +198,39 @@ export interface LastRun {
     readonly ended?: Date;
     /** 0 if the body has returned, and 1 if it has thrown. A command has its own code. */
     readonly exitCode?: number;
+    /** Whether it has ended with another code than 0, or was interrupted. */
+    readonly failed: boolean;
     readonly host?: string;
     readonly pid?: number;
     readonly label?: string;
+}
+
+/**
+ * An attempt of a job, or a command of `dlock run --record`, with the fields of `dlock history --json` in camel case.
+ * Unknown members are left out. `token` and `sequence` are `bigint`s, which `JSON.stringify` refuses.
+ */
+export interface HoldRecord {
+    /** Only for a job: the slot's name, or the start of the period in ISO 8601, which `rerun` takes as its `period`. */
+    readonly slot?: string;
+    readonly began: Date;
+    /** `running`, `ended`, `lost`, `held_too_long` or `interrupted`. */
+    readonly state: string;
+    /** 0 if the body has returned, and 1 if it has thrown. A command has its own code. */
+    readonly exitCode?: number;
+    readonly durationMs?: number;
+    /** The wait for the lock. */
+    readonly waitingMs?: number;
+    readonly token: bigint;
+    /** The number of `dlock run --sequence`. */
+    readonly sequence?: bigint;
+    /** What it has held of a pool. */
+    readonly resource?: string;
+    /** True if `dlock run --replaceable` has ended the command for a waiter. */
+    readonly replaced?: boolean;
+    readonly host?: string;
+    readonly pid?: number;
+    readonly label?: string;
+    readonly user?: string;
 }
 
 /** The options of `lead`. */
@@ -180,7 +244,7 @@ export interface LeadOptions extends Pick<LockOptions, "ttlMs"> {
     signal?: AbortSignal | null | undefined;
 }
 
-/** The options of `status`. */
+/** The options of `status` and `history`. */
 export type StatusOptions = Pick<LockOptions, "signal">;
 
 /** The options of `connect`. */
@@ -200,6 +264,8 @@ export interface LockStatus {
     readonly server?: string;
     /** The last recorded run, if the lock is that of a job. */
     readonly lastRun?: LastRun;
+    /** The latest attempt of that job that has failed, with either guarantee. */
+    readonly lastFailure?: HoldRecord;
 }
 
 /**
@@ -303,15 +369,16 @@ export interface LocksOptions {
  * tell that from a suspension of the machine, which only the wall clock shows.
  *
  * **Subclasses.** `withLock` and `tryAcquire` call `acquire`, so a subclass can override it to change the names.
- * `once`, `lead` and `status` do not call it: override them too. If a subclass overrides only `acquire`, each of them
- * warns once, and uses the name as given. `simulateLoss` takes the changed name.
+ * `once`, `rerun`, `lead`, `status` and `history` do not call it: override them too. If a subclass overrides only
+ * `acquire`, each of them warns once, and uses the name as given. `simulateLoss` takes the changed name.
  */
 export class Locks implements AsyncDisposable {
     /**
-     * `url` is a store's URL or a folder. Without it, the store is that of the dlock command.
+     * `url` is a store's URL, a folder, or `local` for the locks of this user on this machine. If it is undefined,
+     * `DLOCK_STORE` or `/etc/dlock/store` must name the store; otherwise each request throws `InvalidRequestError`.
      *
-     * A relative folder starts at the working directory in which you create the `Locks`. Each new dlock process reads
-     * `DLOCK_STORE`, the option `dlock` and the files that a URL names again, so write absolute paths there.
+     * A relative folder, such as `./locks`, starts at the working directory in which you create the `Locks`. Each new
+     * dlock process reads the option `dlock` and the files that a URL names again, so write absolute paths there.
      */
     constructor(url?: string | URL, options?: LocksOptions);
     /**
@@ -339,11 +406,18 @@ export class Locks implements AsyncDisposable {
      * A body that throws counts as failed. A body that returns counts as a success, so throw if you stop early, as
      * `signal.throwIfAborted()` does.
      *
-     * A call up to 30 s before a period waits for that period, whatever its `timeoutMs`. Only the last 13 slots are
-     * remembered, so a slot is no idempotency key.
+     * A call up to 30 s before a period waits for that period, whatever its `timeoutMs`.
      *
-     * Throws as `withLock` does, but a busy lock is a result. Throws `RunNotRecordedError` if at-least-once work has
-     * succeeded, but may be repeated.
+     * A call for a named slot returns only once a run has succeeded, so it waits for a run that is under way. If an
+     * at-most-once run has failed or was interrupted, it throws `JobFailedError`. A period is then skipped with
+     * `failed`, so that a poll goes on.
+     *
+     * Throws as `withLock` does, but for a period a busy lock is a result. Throws `RunNotRecordedError` if
+     * at-least-once work has succeeded, but may be repeated.
+     *
+     * Throws `InvalidRequestError` inside a lock of the same name: an enclosing `dlock`, or a job, a term or a
+     * `withLock` of this object. `withLock` is recognized only until its body's first `await`; after that, the job
+     * waits for it.
      */
     once<T>(name: Name, options: PeriodOptions, body: (run: PeriodRun) => T | PromiseLike<T>): Promise<OnceResult<T>>;
     once<T>(
@@ -351,6 +425,21 @@ export class Locks implements AsyncDisposable {
         options: PeriodOptions | SlotOptions,
         body: (run: Run) => T | PromiseLike<T>,
     ): Promise<OnceResult<T>>;
+    /**
+     * Runs `body` under the job's lock, even if its period or slot has had its run, and returns the body's result. Pass
+     * the options of `once`.
+     *
+     * The run is recorded as that of its period, unless a later period has run. So repeating yesterday leaves today
+     * due.
+     *
+     * Throws as `withLock` does, and `InvalidRequestError` for a future period.
+     *
+     * ```js
+     * await locks.rerun("invoices", { each: "day", zone: "Europe/Berlin", period: "2027-01-07" }, sendInvoices);
+     * ```
+     */
+    rerun<T>(name: Name, options: RerunOptions, body: (run: PeriodRun) => T | PromiseLike<T>): Promise<T>;
+    rerun<T>(name: Name, options: RerunOptions | SlotOptions, body: (run: Run) => T | PromiseLike<T>): Promise<T>;
     /**
      * Campaigns until this process leads, and then runs `body`. Settles as a body does that ends while it leads.
      *
@@ -377,8 +466,10 @@ export class Locks implements AsyncDisposable {
      */
     lead<T>(name: Name, body: (term: Lease) => T | PromiseLike<T>): Promise<T>;
     lead<T>(name: Name, options: LeadOptions | undefined, body: (term: Lease) => T | PromiseLike<T>): Promise<T>;
-    /** Reads the holders, the waiters and the last run. It takes no lock. */
+    /** Reads the holders, the waiters, the last run and the last failure. It takes no lock. */
     status(name: Name, options?: StatusOptions): Promise<LockStatus>;
+    /** Reads the latest attempts of a job, the oldest first, as `dlock history` does. It takes no lock. */
+    history(name: Name, options?: StatusOptions): Promise<HoldRecord[]>;
     /**
      * Starts dlock, connects and logs in now. Throws if the URL or the password is wrong, or the store is down.
      *
@@ -441,11 +532,16 @@ export class LockReleasedError extends LockError {
 export class StoreError extends LockError {}
 /** The store denies access. The kind is `denied`. */
 export class AccessDeniedError extends LockError {}
+/**
+ * The named slot of an at-most-once job has had its run, which has failed or was interrupted. Repeat it with `rerun`.
+ * The kind is `job_failed`.
+ */
+export class JobFailedError extends LockError {}
 /** At-least-once work has succeeded, but may not be marked. So it may be repeated. The kind is `not_recorded`. */
 export class RunNotRecordedError extends LockError {}
 /**
- * The request or the URL is wrong, or too many requests are open (`invalid`); or the store cannot do it
- * (`unsupported`).
+ * The request or the URL is wrong, no store is named, or too many requests are open (`invalid`); or the store cannot
+ * do it (`unsupported`).
  */
 export class InvalidRequestError extends LockError {
     /** `too_many_requests` if 10,000 are open. The same request may succeed later. */
@@ -457,8 +553,8 @@ export class InvalidRequestError extends LockError {
  *
  * If dlock does not answer, a call fails:
  *
- * - after 60 s, for the start of dlock, `tryAcquire`, `status` and `connect`;
- * - 15 s after its timeout, for a wait that has one;
+ * - after 60 s, for the start of dlock, `tryAcquire`, `status`, `history` and `connect`;
+ * - 15 s after its timeout, for a wait to which you have given one;
  * - after 15 s, for a release. The release of a job also gets the rest of its lease, to record the run.
  */
 export class DlockError extends LockError {

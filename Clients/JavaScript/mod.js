@@ -6,6 +6,7 @@ export {
     AccessDeniedError,
     DlockError,
     InvalidRequestError,
+    JobFailedError,
     LockBusyError,
     LockError,
     LockLostError,

@@ -1,7 +1,6 @@
 export interface Command {
     program: string;
     args: string[];
-    cwd?: string;
     /** Added to the program's environment. */
     env: Record<string, string>;
 }

@@ -3,11 +3,9 @@
 //
 // `process` is the global: in Node, importing it makes the program's standard input non-blocking.
 
-import { existsSync } from "node:fs";
 import { basename } from "node:path";
 import { DlockError, errorOf } from "./errors.js";
 import { findDlock, ON_PATH } from "./find-dlock.js";
-import { mayRead } from "./permissions.js";
 import { VERSION } from "./protocol.js";
 import { CLIENT_VERSION } from "./version.js";
 
@@ -17,6 +15,8 @@ const INSTALL = `Install dlock ${CLIENT_VERSION} or later, from swift-distribute
     "or set the option `dlock`.";
 /** EX_USAGE: the exit code of a dlock that does not know `serve` or its arguments. */
 const USAGE_EXIT_CODE = 64;
+/** Other text stays as it is, so that dlock can refuse it: `db1:6379/0` or `~/locks` must not become a folder. */
+const RELATIVE_FOLDER = /^\.\.?\/|^[\p{L}\p{N}_.-]+\/([\p{L}\p{N}_.-]+\/)*[\p{L}\p{N}_.-]*$/u;
 
 /** @param {string | undefined} url @param {{program?: string, sendsWarnings: boolean}} options @returns {Command} */
 export function serveCommand(url, { program = findDlock(), sendsWarnings }) {
@@ -25,14 +25,12 @@ export function serveCommand(url, { program = findDlock(), sendsWarnings }) {
     // instead, and may be the URL.
     const script = process.argv[1] ?? "";
     if (script.startsWith("/") && basename(script)) args.push(`--label=${basename(script)}`);
-    // After a chdir, a relative folder must still name the same store.
-    const isRelative = url !== undefined && !url.startsWith("/") && !url.includes("://");
-    const cwd = isRelative ? process.cwd() : undefined;
     /** @type {Record<string, string>} */
     const env = {};
-    if (url !== undefined) env.DLOCK_STORE = url;
+    // After a chdir, a relative folder must still name the same store.
+    if (url !== undefined) env.DLOCK_STORE = RELATIVE_FOLDER.test(url) ? `${process.cwd()}/${url}` : url;
     if (sendsWarnings) env.DLOCK_SERVE_WARNINGS = "1";
-    return { program, args, cwd, env };
+    return { program, args, env };
 }
 
 /** @param {Command} command @param {unknown} cause */
@@ -44,13 +42,10 @@ export function cannotStart(command, cause) {
 }
 
 /** @param {string} failure Node's code, or the name of Deno's error. @param {Command} command */
-function adviceFor(failure, { program, cwd }) {
+function adviceFor(failure, { program }) {
     switch (failure) {
         case "ENOENT":
         case "NotFound":
-            if (cwd !== undefined && mayRead(cwd) && !existsSync(cwd)) {
-                return `The store's folder is relative to ${cwd}, which no longer exists.`;
-            }
             return INSTALL;
         case "EACCES":
         case "PermissionDenied":

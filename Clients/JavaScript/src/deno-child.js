@@ -49,9 +49,9 @@ export class DenoChild {
     #isGone = false;
 
     /** @param {Command} command @param {(report: Report) => void} receive */
-    constructor({ program, args, cwd, env }, receive) {
+    constructor({ program, args, env }, receive) {
         this.#receive = receive;
-        const options = { args, cwd, ...denoEnvironment(env) };
+        const options = { args, ...denoEnvironment(env) };
         /** @type {ThreadData} */
         const workerData = { program, options, shared: this.#shared, hasWaitAsync: this.#hasWaitAsync };
         this.#worker = new Worker(new URL(`data:text/javascript,${encodeURIComponent(THREAD_SOURCE)}`), {

@@ -29,6 +29,7 @@ export class LockBusyError extends LockError {}
 export class LockTimeoutError extends LockError {}
 export class StoreError extends LockError {}
 export class AccessDeniedError extends LockError {}
+export class JobFailedError extends LockError {}
 export class RunNotRecordedError extends LockError {}
 
 export class InvalidRequestError extends LockError {
@@ -67,6 +68,7 @@ const ALL_CLASSES = {
     AccessDeniedError,
     DlockError,
     InvalidRequestError,
+    JobFailedError,
     LockBusyError,
     LockError,
     LockLostError,
@@ -89,6 +91,7 @@ const CLASSES_BY_KIND = new Map([
     ["denied", AccessDeniedError],
     ["invalid", InvalidRequestError],
     ["unsupported", InvalidRequestError],
+    ["job_failed", JobFailedError],
     ["not_recorded", RunNotRecordedError],
 ]);
 

@@ -1,3 +1,4 @@
+import { insideJob } from "./enclosure.js";
 import { leaseOf } from "./lease.js";
 import { answerTo, runAndRelease } from "./scope.js";
 import { lastRunOf } from "./status.js";
@@ -30,7 +31,7 @@ export async function runIfDue(request, { name, signal, warn }, body) {
         signal?.throwIfAborted();
         const run = { ...lease, ...periodOf(answer), release, [Symbol.asyncDispose]: release };
         request.outcome = "failed";
-        const result = await body(/** @type {PeriodRun} */ (run));
+        const result = await insideJob(request, () => body(/** @type {PeriodRun} */ (run)));
         request.outcome = "succeeded";
         return result;
     });
@@ -39,8 +40,9 @@ export async function runIfDue(request, { name, signal, warn }, body) {
 
 /** @param {Ended} event @returns {OnceResult<never>} */
 function skipped({ already_done: run }) {
-    if (run === undefined) return { ran: false, reason: "busy" };
-    return { ran: false, reason: "already_done", lastRun: lastRunOf(run) };
+    if (run === undefined) return { ran: false, reason: "busy", failed: false };
+    const lastRun = lastRunOf(run);
+    return { ran: false, reason: "already_done", failed: lastRun.failed, lastRun };
 }
 
 /** A slot has no period. @param {Held} event */

@@ -29,7 +29,7 @@ export function lossOf(lease) {
 }
 
 /** A copy such as `{ ...lease }` has the request too. One that a subclass has built may not. @param {Lease} lease */
-function requestOf(lease) {
+export function requestOf(lease) {
     return /** @type {Partial<HeldLease>} */ (/** @type {unknown} */ (lease))[GET_REQUEST]?.();
 }
 

@@ -1,27 +1,27 @@
 import { Call } from "./call.js";
 import { serveCommand } from "./command.js";
 import { leadUntilDone } from "./election.js";
+import { encloses, insideLock } from "./enclosure.js";
 import { LockBusyError, LockError, LocksClosedError } from "./errors.js";
 import { runIfDue } from "./job.js";
-import { leaseOf } from "./lease.js";
-import { ACQUIRE, CONNECT, LEAD, ONCE, STATUS } from "./operations.js";
+import { leaseOf, requestOf } from "./lease.js";
+import { ACQUIRE, CONNECT, HISTORY, LEAD, PERIOD_JOB, RERUN, SLOT_JOB, STATUS } from "./operations.js";
 import { checkOptions, invalid, requestFields, text } from "./protocol.js";
 import { answerTo, runAndRelease } from "./scope.js";
 import { Session } from "./session.js";
-import { statusOf } from "./status.js";
+import { recordOf, statusOf } from "./status.js";
 import { GET_REQUESTS } from "./testing.js";
 import { keepingAlive } from "./timeout.js";
-import { warningsTo } from "./warnings.js";
+import { quoted, warningsTo } from "./warnings.js";
 
 /** @import { ConnectOptions, LeadOptions, Lease, LockOptions, LocksOptions, Name, Names } from "../mod.d.ts" */
 /** @import { Locks as DeclaredLocks, PeriodOptions, PeriodRun, SlotOptions, StatusOptions } from "../mod.d.ts" */
+/** @import { RerunOptions } from "../mod.d.ts" */
+/** @import { Operation } from "./operations.js" */
 /** @import { Ended, Held } from "./protocol.js" */
 /** @template T @typedef {(lease: Lease) => T | PromiseLike<T>} Body */
 
 const TRY_OPTION_NAMES = ACQUIRE.options.filter((name) => name !== "timeoutMs");
-
-let hasWarnedOfURL = false;
-let hasWarnedOfLocalWork = false;
 
 /**
  * The entry point of the package: the locks of one store (a folder or a server). mod.d.ts documents the API.
@@ -30,20 +30,12 @@ let hasWarnedOfLocalWork = false;
  * the locks. The first request starts that process, and so does the next one after its death. A `Call` records the
  * caller's stack for errors that arise later.
  *
- * `withLock` and `tryAcquire` go through `acquire`, which a subclass may override to change the names. `once`, `lead`
- * and `status` are other requests, and do not go through it.
+ * `withLock` and `tryAcquire` go through `acquire`, which a subclass may override to change the names. The other
+ * methods make other requests, and do not go through it.
  * @implements {DeclaredLocks}
  */
 export class Locks {
     #command;
-    /**
-     * Whether the URL was an explicit `undefined`. That is usually a variable that is not set, so it gets a warning.
-     */
-    #isURLUndefined;
-    /** Whether dlock has said that no store is named. */
-    #isDefaultStore = false;
-    /** Whether a job, a leader or a pool was requested. Those are usually meant to be shared with other machines. */
-    #hasSharedWork = false;
     #isClosed = false;
     /** @type {Session | undefined} */
     #session;
@@ -52,13 +44,7 @@ export class Locks {
      * An idle session refers to this only weakly, so that a `Locks` that the program has dropped can be collected.
      * @type {import("./session.js").Listener}
      */
-    #listener = {
-        onHello: (hello) => {
-            this.#isDefaultStore = hello.default_store === true;
-            this.#warnOfDefaultStore();
-        },
-        onWarning: (message) => this.#warn(message),
-    };
+    #listener = { onWarning: (message) => this.#warn(message) };
     /**
      * The methods for which `#warnOfSubclass` has warned.
      * @type {Set<string>}
@@ -75,7 +61,6 @@ export class Locks {
         if (sendsWarnings && typeof onWarning !== "function") throw invalid("The option onWarning must be a function.");
         this.#warn = warningsTo(onWarning);
         this.#command = serveCommand(store, { program: dlock, sendsWarnings });
-        this.#isURLUndefined = arguments.length > 0 && url === undefined;
     }
 
     /**
@@ -128,10 +113,19 @@ export class Locks {
     once(name, options, body) {
         if (typeof body !== "function") return wrongCall(name, "once(name, options, body)");
         this.#warnOfSubclass("once");
-        return keepingAlive(() => {
-            const request = this.#open(ONCE, new Call(name, new Error()), name, options);
-            return runIfDue(request, { name, signal: options.signal, warn: this.#warn }, body);
-        });
+        return this.#runJob(options?.slot === undefined ? PERIOD_JOB : SLOT_JOB, name, options, body);
+    }
+
+    /**
+     * @template T
+     * @param {Name} name @param {RerunOptions | SlotOptions} options
+     * @param {(run: PeriodRun) => T | PromiseLike<T>} body
+     */
+    async rerun(name, options, body) {
+        if (typeof body !== "function") return wrongCall(name, "rerun(name, options, body)");
+        this.#warnOfSubclass("rerun");
+        const { value } = await this.#runJob(RERUN, name, options, body);
+        return /** @type {T} */ (value);
     }
 
     /**
@@ -153,6 +147,14 @@ export class Locks {
         const request = this.#open(STATUS, new Call(name, new Error()), name, options);
         const answer = /** @type {Required<Ended>} */ (await answerTo(request, options.signal));
         return statusOf(answer.status);
+    }
+
+    /** @param {Name} name @param {StatusOptions} options */
+    async history(name, options = {}) {
+        this.#warnOfSubclass("history");
+        const request = this.#open(HISTORY, new Call(name, new Error()), name, options);
+        const answer = /** @type {Required<Ended>} */ (await answerTo(request, options.signal));
+        return answer.history.map(recordOf);
     }
 
     /** @param {ConnectOptions} options */
@@ -178,7 +180,22 @@ export class Locks {
 
     /** @template T @param {Names} names @param {LockOptions | undefined} options @param {Body<T>} body */
     #run(names, options, body) {
-        return keepingAlive(async () => runAndRelease(await this.acquire(names, options), body));
+        return keepingAlive(async () => {
+            const lease = await this.acquire(names, options);
+            return runAndRelease(lease, () => insideLock(requestOf(lease), () => body(lease)));
+        });
+    }
+
+    /**
+     * @template T
+     * @param {Operation} operation @param {Name} name @param {import("./protocol.js").Options} options
+     * @param {(run: PeriodRun) => T | PromiseLike<T>} body
+     */
+    #runJob(operation, name, options, body) {
+        return keepingAlive(() => {
+            const request = this.#open(operation, new Call(name, new Error()), name, options);
+            return runIfDue(request, { name, signal: options.signal, warn: this.#warn }, body);
+        });
     }
 
     /** @template T @param {Name} name @param {LeadOptions} options @param {Body<T>} body */
@@ -191,19 +208,16 @@ export class Locks {
     }
 
     /**
-     * @param {import("./operations.js").Operation} operation @param {Call} call
+     * @param {Operation} operation @param {Call} call
      * @param {Names | undefined} names @param {import("./protocol.js").Options} options
      */
     #open(operation, call, names, options) {
         let fields;
         try {
             fields = requestFields(operation, names, options);
+            if (operation.op === "once") this.#refuseJobInOwnLock(/** @type {Name} */ (names));
         } catch (error) {
             throw attributed(error, call);
-        }
-        if (operation === ONCE || operation === LEAD || options.oneOf) {
-            this.#hasSharedWork = true;
-            this.#warnOfDefaultStore();
         }
         // dlock may have died while the event loop was blocked.
         this.#session?.refresh();
@@ -223,34 +237,20 @@ export class Locks {
         return this.#session;
     }
 
-    #warnOfDefaultStore() {
-        if (!this.#isDefaultStore) return;
-        if (this.#isURLUndefined) this.#warnOfUndefinedURL();
-        else if (this.#hasSharedWork) this.#warnOfLocalWork();
-    }
-
-    #warnOfLocalWork() {
-        if (hasWarnedOfLocalWork) return;
-        hasWarnedOfLocalWork = true;
-        this.#warn(
-            "no store is named, so only processes of this user on this machine take part in a job, an election or a " +
-                "pool. Name a server, or a folder if one machine is enough, in DLOCK_STORE or in new Locks().",
-        );
-    }
-
-    #warnOfUndefinedURL() {
-        if (hasWarnedOfURL) return;
-        hasWarnedOfURL = true;
-        this.#warn(
-            "the URL given to new Locks is undefined, so the locks are in local files, and " +
-                "do not exclude other hosts. Pass a URL or a folder, or set DLOCK_STORE.",
+    /** A leader often starts its jobs elsewhere, so its term counts for the whole program. @param {Name} name */
+    #refuseJobInOwnLock(name) {
+        const blocker = this.#session?.requests.find((each) => (each.isTerm || encloses(each)) && each.holds(name));
+        if (blocker === undefined) return;
+        const holder = blocker.isTerm ? "this process leads an election" : "an enclosing body holds the lock";
+        throw invalid(
+            `The job ${quoted(name)} cannot run, since ${holder} of that name. Give the job a name of its own.`,
         );
     }
 
     /**
      * Warns once if a subclass overrides `acquire` but not `method`. If `acquire` adds a tenant's prefix to the names,
      * all tenants would share one job or election.
-     * @param {"once" | "lead" | "status"} method
+     * @param {"once" | "rerun" | "lead" | "status" | "history"} method
      */
     #warnOfSubclass(method) {
         const subclass = Object.getPrototypeOf(this);
@@ -267,7 +267,7 @@ export class Locks {
 /** @param {string | undefined} value @param {string} name */
 function setting(value, name) {
     if (value === undefined) return undefined;
-    if (value === "") throw invalid(`${name} is empty. Leave it out to use the default.`);
+    if (value === "") throw invalid(`${name} is empty. Give it a value, or leave it out.`);
     if (text(value, name).includes("\0")) throw invalid(`${name} must not have a NUL character.`);
     return value;
 }

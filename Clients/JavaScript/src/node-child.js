@@ -30,10 +30,9 @@ export class NodeChild {
     #retryTimer;
 
     /** @param {Command} command @param {(report: Report) => void} receive */
-    constructor({ program, args, cwd, env }, receive) {
+    constructor({ program, args, env }, receive) {
         this.#receive = receive;
         const child = spawn(program, args, {
-            cwd,
             env: { ...process.env, ...env },
             stdio: ["pipe", "pipe", "inherit"],
             detached: true,

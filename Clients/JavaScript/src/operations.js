@@ -6,7 +6,7 @@
  * @property {"several" | "one" | "none"} names How many names it takes.
  * @property {string[]} options
  * @property {boolean} isHold Whether it can be granted. Then it needs the client's clock.
- * @property {number} [defaultTimeoutMs] Sent without the option `timeoutMs`.
+ * @property {Record<string, unknown>} [fields] Sent with each request.
  * @property {import("./protocol.js").Outcome} [outcome] What its release says if no body has begun.
  * @property {(event: import("./protocol.js").Ended) => boolean} [isResult] Whether an end without a grant is no error.
  */
@@ -20,7 +20,7 @@ export const ACQUIRE = {
 };
 
 /** @type {Operation} */
-export const ONCE = {
+export const PERIOD_JOB = {
     op: "once",
     names: "one",
     options: [
@@ -37,9 +37,21 @@ export const ONCE = {
         "signal",
     ],
     isHold: true,
-    defaultTimeoutMs: 0,
     outcome: "not_started",
     isResult: (event) => event.already_done !== undefined || event.error === "busy" || event.error === "timed_out",
+};
+
+/** Its caller relies on the work when the call returns, so a busy lock is an error. @type {Operation} */
+export const SLOT_JOB = { ...PERIOD_JOB, isResult: (event) => event.already_done !== undefined };
+
+/** @type {Operation} */
+export const RERUN = {
+    op: "once",
+    names: "one",
+    options: [...PERIOD_JOB.options, "period"],
+    fields: { rerun: true },
+    isHold: true,
+    outcome: "not_started",
 };
 
 /** @type {Operation} */
@@ -53,6 +65,9 @@ export const STATUS = {
     isHold: false,
     isResult: (event) => event.status !== undefined,
 };
+
+/** @type {Operation} */
+export const HISTORY = { ...STATUS, op: "history", isResult: (event) => event.history !== undefined };
 
 /** @type {Operation} */
 export const CONNECT = {

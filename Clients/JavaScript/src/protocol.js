@@ -14,9 +14,10 @@ import { errorOf, InvalidRequestError } from "./errors.js";
  *   | {event: "lost", reason: string, message: string}
  *   | Ended} RequestEvent
  * @typedef {{event: "ended", error?: string, reason?: string, message?: string, pending?: boolean} & Results} Ended
- * @typedef {{already_done?: Record<string, unknown>, status?: Record<string, unknown>}} Results
+ * @typedef {Record<string, unknown>} Fields
+ * @typedef {{already_done?: Fields, status?: Fields, history?: Fields[]}} Results
  * @typedef {"succeeded" | "failed" | "not_started"} Outcome
- * @typedef {{event: "hello", protocol: number, version: string, default_store?: boolean}} Hello
+ * @typedef {{event: "hello", protocol: number, version: string}} Hello
  * @typedef {{event: "warning", message: string}} Warning
  * @typedef {{event: "error", error: string, message: string, url_problem?: string}} Refusal
  */
@@ -75,6 +76,13 @@ function secondsSince1970(value, name) {
     return value.getTime() / 1000;
 }
 
+/** @param {unknown} value @param {string} name */
+function timeText(value, name) {
+    if (typeof value === "string") return text(value, name);
+    if (isDate(value) && !Number.isNaN(value.getTime())) return value.toISOString();
+    throw invalid(`${name} must be a valid Date, or text such as "2027-01-07".`);
+}
+
 /** @param {unknown} value */
 export function lockName(value) {
     // `instanceof` fails for an array of another realm, as a Buffer is in Jest.
@@ -99,6 +107,7 @@ const OPTIONS = {
     start: { field: "from_seconds", encode: secondsSince1970 },
     slot: { field: "slot", encode: text },
     guarantee: { field: "guarantee", encode: text },
+    period: { field: "period", encode: timeText },
 };
 
 const OPTION_ENTRIES = Object.entries(OPTIONS);
@@ -112,7 +121,7 @@ export function checkOptions(options, known) {
     }
 }
 
-/** @typedef {{timeoutMs?: number, signal?: AbortSignal | null, oneOf?: unknown}} Options */
+/** @typedef {{timeoutMs?: number, signal?: AbortSignal | null}} Options */
 
 /**
  * The caller's part of a request, as JSON without the braces.
@@ -123,10 +132,11 @@ export function requestFields(operation, names, options) {
     const signal = options.signal ?? undefined;
     if (signal !== undefined && !(signal instanceof AbortSignal)) throw invalid("signal must be an AbortSignal.");
     /** @type {Record<string, unknown>} */
-    const fields = {};
+    const fields = { ...operation.fields };
     const list = operation.names === "several" && Array.isArray(names) ? names : [names];
     if (operation.names !== "none") fields.names = Array.from(list, lockName);
-    if (operation.defaultTimeoutMs !== undefined) fields.timeout_seconds = operation.defaultTimeoutMs / 1000;
+    // Without a timeout, dlock chooses how long a job waits.
+    if (operation.op === "once" && options.timeoutMs === Infinity) fields.no_timeout = true;
     for (const name of operation.options) {
         const value = Reflect.get(options, name);
         if (value === undefined || name === "signal") continue;

@@ -1,5 +1,5 @@
 import { DlockError, LockLostError, LockReleasedError } from "./errors.js";
-import { ACQUIRE } from "./operations.js";
+import { ACQUIRE, LEAD } from "./operations.js";
 import { requestError } from "./protocol.js";
 import { clearTimeout, setTimeout } from "./runtime.js";
 
@@ -88,6 +88,10 @@ export class Request {
         this.#cancelTimer = link.startTimeout(START_MS, () => this.fail(noAnswer()));
     }
 
+    get isTerm() {
+        return this.#operation === LEAD;
+    }
+
     get signal() {
         if (!this.#controller) {
             this.#controller = new AbortController();
@@ -106,7 +110,7 @@ export class Request {
     wasSent(givenTimeoutMs) {
         this.#isSent = true;
         // A request that cannot be granted waits only for the store's answer, as a try does.
-        const timeoutMs = givenTimeoutMs ?? this.#operation.defaultTimeoutMs ?? (this.#operation.isHold ? Infinity : 0);
+        const timeoutMs = givenTimeoutMs ?? (this.#operation.isHold ? Infinity : 0);
         this.#answerLimitMs = timeoutMs === 0 ? START_MS : timeoutMs + ANSWER_MS;
         this.#expectAnswer(this.#answerLimitMs);
     }

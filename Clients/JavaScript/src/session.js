@@ -12,7 +12,7 @@ import { CLIENT_VERSION, isOlder, isVersion } from "./version.js";
 import { warnOfZombies } from "./zombies.js";
 
 /** @import { Hello, Outcome, Refusal, RequestEvent, Warning } from "./protocol.js" */
-/** @typedef {{onHello: (hello: Hello) => void, onWarning: (message: string) => void}} Listener */
+/** @typedef {{onWarning: (message: string) => void}} Listener */
 
 /**
  * One `dlock serve` child process, which holds and renews the locks, and its open requests. The session sends requests
@@ -265,7 +265,6 @@ export class Session {
         this.#state = "ready";
         for (const send of this.#unsent.values()) send();
         this.#unsent.clear();
-        this.#listener.deref()?.onHello(event);
     }
 
     /** @param {Warning | RequestEvent & {id: number}} event */

@@ -1,6 +1,6 @@
-// dlock's JSON of a status, with the names and types of JavaScript. Unknown fields are left out.
+// dlock's JSON of a status and a history, with the names and types of JavaScript. Unknown fields are left out.
 
-/** @import { LastRun, LockStatus, Participant } from "../mod.d.ts" */
+/** @import { HoldRecord, LastRun, LockStatus, Participant } from "../mod.d.ts" */
 /** @typedef {Record<string, unknown>} Fields */
 /** @typedef {Record<string, {field: string, decode?: (value: never) => unknown}>} Members */
 
@@ -53,7 +53,23 @@ const LAST_RUN = {
     state: { field: "state" },
     ended: { field: "ended", decode: date },
     exitCode: { field: "exit_code" },
+    failed: { field: "failed" },
     ...PROCESS,
+};
+
+const RECORD = {
+    slot: { field: "slot" },
+    began: { field: "began", decode: date },
+    state: { field: "state" },
+    exitCode: { field: "exit_code" },
+    durationMs: { field: "duration_seconds", decode: milliseconds },
+    waitingMs: { field: "waiting_seconds", decode: milliseconds },
+    token: { field: "token", decode: BigInt },
+    sequence: { field: "sequence", decode: BigInt },
+    resource: { field: "resource" },
+    replaced: { field: "replaced" },
+    ...PROCESS,
+    user: { field: "user" },
 };
 
 const STATUS = {
@@ -63,6 +79,7 @@ const STATUS = {
     waiters: { field: "waiters", decode: participants },
     server: { field: "server" },
     lastRun: { field: "last_run", decode: lastRunOf },
+    lastFailure: { field: "last_failure", decode: recordOf },
 };
 
 /** @param {Fields} fields */
@@ -73,6 +90,11 @@ export function statusOf(fields) {
 /** @param {Fields} fields */
 export function lastRunOf(fields) {
     return /** @type {LastRun} */ (decoded(fields, LAST_RUN));
+}
+
+/** @param {Fields} fields */
+export function recordOf(fields) {
+    return /** @type {HoldRecord} */ (decoded(fields, RECORD));
 }
 
 /** @param {Fields} fields @param {Members} members @returns {unknown} */

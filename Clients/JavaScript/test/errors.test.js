@@ -2,9 +2,11 @@
 
 import assert from "node:assert/strict";
 import { once } from "node:events";
+import { existsSync } from "node:fs";
 import process from "node:process";
 import { test } from "node:test";
 import { InvalidRequestError, LockBusyError, LockError, LockLostError } from "../mod.js";
+import { serveCommand } from "../src/command.js";
 import { DLOCK, IS_DENO, storeTest } from "./support.js";
 
 /** Does not await, so that only the client can have kept this frame. */
@@ -84,24 +86,25 @@ if (IS_DENO || permissionFlag) {
     });
 }
 
-storeTest("an undefined URL warns once, and only if the locks fall back to local files", async (store) => {
-    const warnings = async (url, env) => {
-        // dlock refuses a count without a pool. So the test takes no lock in the user's real default store.
-        const source = `
-            console.warn = console.log;
-            for (const _ of [1, 2]) {
-                const error = await new Locks(${url}).acquire("a", { count: 1 }).catch((error) => error);
-                if (error.kind !== "invalid") throw error;
-            }`;
-        // The script is first on the program's PATH, and must not find itself.
-        const dlock = store.script(`PATH='${process.env.PATH}'; exec "${DLOCK}" "$@"`);
-        const variables = { PATH: `${store.folder}:${process.env.PATH}`, HOME: store.folder, ...env };
-        const output = await store.program(source, dlock, { env: variables });
-        return output.split("\n").filter((line) => line.includes("is undefined")).length;
-    };
-    assert.equal(await warnings("undefined"), 1);
-    assert.equal(await warnings(""), 0);
-    assert.equal(await warnings("undefined", { DLOCK_STORE: store.url }), 0);
+storeTest("each request is refused if no store is named", async (store) => {
+    if (existsSync("/etc/dlock/store")) return;
+    // A query takes no lock, so a mistake leaves this user's default folder alone.
+    const source = `
+        const answer = new Locks(undefined, { dlock: "${DLOCK}" }).status("a");
+        console.log(await answer.then(() => "answered", ({ kind, message }) => kind + ": " + message));`;
+    for (const env of [{}, { DLOCK_STORE: "" }]) {
+        assert.match(await store.program(source, DLOCK, { env }), /^invalid: .*no store is named.*local/);
+    }
+    assert.equal(await store.program(source, DLOCK, { env: { DLOCK_STORE: store.url } }), "answered\n");
+});
+
+test("only a relative folder is made absolute", () => {
+    const passed = (url) => serveCommand(url, { program: DLOCK, sendsWarnings: false }).env.DLOCK_STORE;
+    for (const folder of ["./locks", "../my locks", "data/locks", "locks/"]) {
+        assert.equal(passed(folder), `${process.cwd()}/${folder}`);
+    }
+    const others = ["local", "db1", "db1:6379/0", "user:secret@db1/0", "host=db1 password=a/b", "~/a", "redis//db1"];
+    assert.deepEqual(others.map(passed), others);
 });
 
 test("instanceof accepts the errors of another copy of the package", async () => {

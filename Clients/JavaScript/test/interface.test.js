@@ -13,6 +13,7 @@ test("each error can be created, and catches no other", () => {
         AccessDeniedError: new api.AccessDeniedError("denied", "text"),
         DlockError: new api.DlockError("text"),
         InvalidRequestError: new api.InvalidRequestError("invalid", "text"),
+        JobFailedError: new api.JobFailedError("job_failed", "text"),
         LockBusyError: new api.LockBusyError("busy", "text"),
         LockLostError: new api.LockLostError("revoked", "text"),
         LockReleasedError: new api.LockReleasedError(),

@@ -3,11 +3,12 @@
 import assert from "node:assert/strict";
 import { getEventListeners } from "node:events";
 import process from "node:process";
-import { RunNotRecordedError, simulateLoss } from "../mod.js";
+import { JobFailedError, RunNotRecordedError, simulateLoss } from "../mod.js";
 import { Request } from "../src/request.js";
 import { blockUntil, HELD, storeTest, until } from "./support.js";
 
 const DAY_MS = 86_400_000;
+const LONG_PERIOD = { perMs: 1000 * DAY_MS };
 const AT_LEAST_ONCE = { slot: "v1", guarantee: "at_least_once" };
 
 function never() {
@@ -103,7 +104,9 @@ storeTest("a body that throws releases the lock, and uses up only an at-most-onc
     };
     await assert.rejects(locks.once("most", { slot: "v1" }, fail), RangeError);
     assert.equal((await locks.status("most")).held, false);
-    assert.equal((await locks.once("most", { slot: "v1" }, never)).lastRun.exitCode, 1);
+    const error = await locks.once("most", { slot: "v1" }, never).catch((error) => error);
+    assert.ok(error instanceof JobFailedError, error);
+    assert.deepEqual([error.kind, error.lockName], ["job_failed", "most"]);
 
     await assert.rejects(locks.once("least", AT_LEAST_ONCE, fail), RangeError);
     assert.equal((await locks.once("least", AT_LEAST_ONCE, () => {})).ran, true);
@@ -114,18 +117,44 @@ storeTest("a program that exits in the body leaves an interrupted run", async (s
     await store.program(`await locks.once("job", { slot: "v1" }, () => process.exit(0));`);
     const locks = store.client();
     await locks.withLock("job", () => {});
-    assert.equal((await locks.once("job", { slot: "v1" }, never)).lastRun.state, "interrupted");
+    assert.equal((await locks.status("job")).lastRun.state, "interrupted");
+    await assert.rejects(locks.once("job", { slot: "v1" }, never), JobFailedError);
 });
 
-storeTest("a busy lock is a result, and a job waits only with a timeout", async (store) => {
+storeTest("a period whose run has failed is skipped, and says so", async (store) => {
+    const locks = store.warnedClient();
+    await assert.rejects(locks.once("job", LONG_PERIOD, () => Promise.reject(new RangeError())), RangeError);
+    const { reason, failed, lastRun } = await locks.once("job", LONG_PERIOD, never);
+    assert.deepEqual([reason, failed, lastRun.failed, lastRun.exitCode], ["already_done", true, true, 1]);
+});
+
+storeTest("a busy lock is a result for a period, and an error for a named slot", async (store) => {
     const locks = store.client();
     const lease = await store.client().acquire("job");
-    assert.deepEqual(await locks.once("job", { slot: "v1" }, never), { ran: false, reason: "busy" });
-    assert.deepEqual(await locks.once("job", { slot: "v1", timeoutMs: 20 }, never), { ran: false, reason: "busy" });
-    const waiting = locks.once("job", { slot: "v1", timeoutMs: Infinity, label: "patient" }, () => "done");
-    await store.untilStatusShows("job", "patient");
+    for (const [timeoutMs, kind] of [[0, "busy"], [20, "timed_out"]]) {
+        const result = await locks.once("job", { ...LONG_PERIOD, timeoutMs }, never);
+        assert.deepEqual(result, { ran: false, reason: "busy", failed: false });
+        await assert.rejects(locks.once("job", { slot: "v1", timeoutMs }, never), { kind });
+    }
     await lease.release();
-    assert.deepEqual(await waiting, { ran: true, value: "done" });
+});
+
+storeTest("a due job waits for the holder by default", async (store) => {
+    for (const [name, options] of Object.entries({ slot: { slot: "v1" }, period: LONG_PERIOD })) {
+        const lease = await store.client().acquire(name);
+        const waiting = store.client().once(name, { ...options, ttlMs: 600_000, label: "patient" }, () => "done");
+        await store.untilStatusShows(name, "patient");
+        await lease.release();
+        assert.deepEqual(await waiting, { ran: true, value: "done" });
+    }
+});
+
+storeTest("only a timeout that is given is sent", async (store) => {
+    const { dlock, requests } = store.scriptedAnswers([[HELD], [HELD], [HELD]]);
+    const locks = store.client(dlock);
+    for (const timeoutMs of [undefined, Infinity, 0]) await locks.once("job", { each: "day", timeoutMs }, () => {});
+    const sent = requests().filter(({ op }) => op === "once").map((each) => [each.timeout_seconds, each.no_timeout]);
+    assert.deepEqual(sent, [[undefined, undefined], [undefined, true], [0, undefined]]);
 });
 
 storeTest("an aborted wait leaves the slot to the next call", async (store) => {

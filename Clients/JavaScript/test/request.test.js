@@ -10,7 +10,7 @@ import { test } from "node:test";
 import { Call } from "../src/call.js";
 import { Clock } from "../src/clock.js";
 import { leaseOf } from "../src/lease.js";
-import { CONNECT, LEAD, ONCE, STATUS } from "../src/operations.js";
+import { CONNECT, HISTORY, LEAD, PERIOD_JOB, STATUS } from "../src/operations.js";
 import { Request } from "../src/request.js";
 import { createRing, put, take } from "../src/ring.js";
 import { HELD, until } from "./support.js";
@@ -60,9 +60,10 @@ test("a release times out after 15 s if dlock is silent", async () => {
     await assert.rejects(release, { name: "DlockError" });
 });
 
-// A campaign (`LEAD`) is a wait to become the leader. A job (`ONCE`) is work that runs once in a period.
-test("without a timeout, only a campaign waits for dlock without a limit", () => {
-    for (const [operation, limitMs] of [[ONCE, 60_000], [STATUS, 60_000], [CONNECT, 60_000], [LEAD, Infinity]]) {
+// A campaign (`LEAD`) is a wait to become the leader. dlock chooses how long a job waits.
+test("without a timeout, only a campaign or a job waits for dlock without a limit", () => {
+    const limits = [[STATUS, 60_000], [HISTORY, 60_000], [CONNECT, 60_000], [LEAD, Infinity], [PERIOD_JOB, Infinity]];
+    for (const [operation, limitMs] of limits) {
         const link = new SilentLink();
         new Request(link, CALL, operation).wasSent(undefined);
         assert.equal(link.timer.limitMs, limitMs, operation.op);
@@ -72,7 +73,7 @@ test("without a timeout, only a campaign waits for dlock without a limit", () =>
 test("each wait for a period extends the time for the answer, but not that for a release", () => {
     for (const [timeoutMs, limitMs] of [[0, 60_000], [1000, 16_000]]) {
         const link = new SilentLink();
-        const request = new Request(link, CALL, ONCE);
+        const request = new Request(link, CALL, PERIOD_JOB);
         request.wasSent(timeoutMs);
         for (const seconds of [25, 0.5]) {
             request.receive({ event: "waiting", seconds });
@@ -87,7 +88,7 @@ test("each wait for a period extends the time for the answer, but not that for a
 
 test("the release of a job gives dlock the rest of the lease to record the run", async () => {
     const link = new SilentLink();
-    const request = new Request(link, CALL, ONCE);
+    const request = new Request(link, CALL, PERIOD_JOB);
     request.receive({ ...HELD, deadline: 25 });
     const release = request.release();
     // The 25 s that are left of the lease, and 15 s for the answer.

@@ -49,11 +49,21 @@ export function jobRequests(locks: api.Locks, period: api.PeriodOptions, either:
     locks.once("a", either, (run) => run.token) satisfies Promise<OnceResult<bigint>>;
 }
 
+export function reruns(locks: api.Locks, period: api.PeriodOptions) {
+    locks.rerun("a", period, (run) => run.periodStart) satisfies Promise<Date>;
+    locks.rerun("a", { each: "day", period: "2027-01-07" }, (run) => run) satisfies Promise<api.PeriodRun>;
+    locks.rerun("a", { perMs: 1, period: new Date() }, () => Promise.resolve("a")) satisfies Promise<string>;
+    locks.rerun("a", { slot: "v1" }, (run) => run) satisfies Promise<api.Run>;
+    // @ts-expect-error: only a rerun names its period.
+    locks.once("a", { each: "day", period: "2027-01-07" }, () => {});
+}
+
 export function otherRequests(locks: api.Locks, name: api.Name) {
     locks.lead(name, (term) => term.token) satisfies Promise<bigint>;
     locks.lead(name, { signal }, (term) => Promise.resolve(term)) satisfies Promise<Lease>;
     locks.lead(name, undefined, () => "a") satisfies Promise<string>;
     [locks.status(name), locks.status(name, { signal })] satisfies Promise<api.LockStatus>[];
+    [locks.history(name), locks.history(name, { signal })] satisfies Promise<api.HoldRecord[]>[];
     [locks.connect(), locks.connect({ signal }), locks.close()] satisfies Promise<void>[];
     api.simulateLoss(locks, name) satisfies void;
 }
@@ -77,6 +87,7 @@ export function statusMembers(status: api.LockStatus) {
     [...status.holders, ...status.waiters] satisfies api.Participant[];
     status.server satisfies string | undefined;
     status.lastRun satisfies LastRun | undefined;
+    status.lastFailure satisfies api.HoldRecord | undefined;
 }
 
 export function participantMembers(who: api.Participant) {
@@ -96,12 +107,24 @@ export function lastRunMembers(run: LastRun) {
     [run.exitCode, run.pid] satisfies (number | undefined)[];
     run.began satisfies Date;
     run.ended satisfies Date | undefined;
+    run.failed satisfies boolean;
+}
+
+export function recordMembers(record: api.HoldRecord) {
+    record.state satisfies string;
+    record.began satisfies Date;
+    record.token satisfies bigint;
+    record.sequence satisfies bigint | undefined;
+    record.replaced satisfies boolean | undefined;
+    [record.slot, record.resource, record.host, record.label, record.user] satisfies (string | undefined)[];
+    [record.exitCode, record.durationMs, record.waitingMs, record.pid] satisfies (number | undefined)[];
 }
 
 [
     new api.AccessDeniedError("kind", "message"),
     new api.DlockError("message"),
     new api.InvalidRequestError("kind", "message"),
+    new api.JobFailedError("kind", "message"),
     new api.LockBusyError("kind", "message"),
     new api.LockError("kind", "message"),
     new api.LockLostError("reason", "message"),
@@ -121,6 +144,7 @@ export function errorMembers(error: api.LockError, loss: api.LockLostError, inva
 
 export function readWithoutNarrowing(result: OnceResult<number>) {
     result.reason satisfies "already_done" | "busy" | undefined;
+    result.failed satisfies boolean | undefined;
     if (result.reason === "already_done") result.lastRun satisfies LastRun;
 }
 
