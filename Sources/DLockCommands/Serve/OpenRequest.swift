@@ -12,11 +12,14 @@ final class OpenRequest: Sendable {
     }
 
     let id: Int64
+    /// The first lock of an `acquire`, or that of a job.
+    let name: LockName?
     let turn: RequestTurns.Turn?
     private let phase = Mutex(Phase.starting)
 
-    init(id: Int64, turn: RequestTurns.Turn?) {
+    init(id: Int64, name: LockName?, turn: RequestTurns.Turn?) {
         self.id = id
+        self.name = name
         self.turn = turn
     }
 

@@ -37,6 +37,9 @@ struct ServeCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("What 'dlock status' shows (default: the owner's program).", valueName: "text"))
     var label: String?
 
+    @Flag(help: "Use an empty store in memory, which the test kits of the clients control.")
+    var simulate = false
+
     func run() async throws {
         let output = EventOutput(to: STDOUT_FILENO)
         let warnings = ServeWarnings(to: output, asEvents: EnvironmentVariable.value(of: "DLOCK_SERVE_WARNINGS") == "1")
@@ -53,16 +56,16 @@ struct ServeCommand: AsyncParsableCommand {
     private func serve(to output: EventOutput, _ warnings: ServeWarnings) async throws {
         try SignalSource.checkPreparation()
         let owner = try ServeOwner(processID: owner)
-        let choice = try namedStore()
-        try choice.checkIsShared()
-        store.warn(about: choice, write: warnings.send)
-        let opened = try openStore(choice, for: owner, warnings)
+        // Read while the owner lives.
+        let endsContainer = owner.endsContainer
+        let simulation = simulate ? ServeSimulation(clock: .continuous) : nil
+        let (opened, advice) = try open(simulation, for: owner, warnings)
         let loop = opened.store.executor as? any EventLoopAccess
         let events = EventBatcher(on: loop) { output.send($0) }
-        let advice = choice.passwordAdvice
         let session = ServeSession(
             opened.service,
             store: opened.store,
+            simulation: simulation,
             warn: warnings.sendWithoutBlocking,
             send: { events.send($0.addingToDenial(advice)) }
         )
@@ -73,7 +76,8 @@ struct ServeCommand: AsyncParsableCommand {
             warnings.beginEvents()
         }
         warnings.endEvents()
-        await session.close()
+        // Work of the container, such as a child process, can outlast its program by a moment.
+        await session.close(defersReleases: endsContainer && !simulate)
         events.flush()
         await output.flush(on: opened.service.clock)
     }
@@ -89,18 +93,25 @@ struct ServeCommand: AsyncParsableCommand {
         }
     }
 
-    private func openStore(_ choice: StoreChoice, for owner: ServeOwner, _ warnings: ServeWarnings) throws
-        -> OpenedStore
+    /// Returns the store, and advice for the case that it denies access.
+    private func open(_ simulation: ServeSimulation?, for owner: ServeOwner, _ warnings: ServeWarnings) throws
+        -> (OpenedStore, advice: String?)
     {
-        let logger = Logger(label: "dlock") { _ in ConsoleLogHandler(write: warnings.send) }
         let label = label.map { ByteString(ForeignText.decode($0)).text } ?? owner.programName
-        let opened = try store.openStore(choice, storeLogger: logger) { configuration in
+        func configure(_ configuration: inout LockConfiguration) {
             configuration.holder.processID = owner.processID
             configuration.holder.label = label.isEmpty ? nil : label.cut(to: Self.labelLimit)
             configuration.onWarning = { warnings.sendWithoutBlocking($0.description) }
+            configuration.onFailingRenewal = warnings.sendWithoutBlocking
         }
+        if let simulation { return (simulation.open(configure), nil) }
+        let choice = try namedStore()
+        try choice.checkIsShared()
+        store.warn(about: choice, write: warnings.send)
+        let logger = Logger(label: "dlock") { _ in ConsoleLogHandler(write: warnings.send) }
+        let opened = try store.openStore(choice, storeLogger: logger, configure)
         // File locks would end with this process if it were killed. A guard process keeps them for the owner.
         if let files = opened.store as? FileStore { owner.guardSessions(of: files) }
-        return opened
+        return (opened, choice.passwordAdvice)
     }
 }

@@ -25,6 +25,12 @@ struct ServeOwner: Sendable {
     /// is watched.
     var processID: Int32? { process.pid > 0 ? process.pid : nil }
 
+    /// Whether the owner's end also ends a container: it is PID 1, or the child of a shell or init that is.
+    var endsContainer: Bool {
+        guard let processID else { return false }
+        return processID == 1 || SmallFile.systemText("/proc/\(processID)/status").split(separator: "\n").contains("PPid:\t1")
+    }
+
     /// The name of the owner's script or program, as the default label of its locks; empty if it is unknown.
     var programName: String {
         // `dlock serve` cuts a label to 80 bytes anyway.

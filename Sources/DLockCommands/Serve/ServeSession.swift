@@ -20,6 +20,8 @@ final class ServeSession: Sendable {
     let warn: @Sendable (String) -> Void
     /// On the store's executor, a request needs the fewest thread switches.
     let executor: (any TaskExecutor)?
+    /// `nil` on a real store.
+    let simulation: ServeSimulation?
     /// The most requests that may be open at once.
     private let limit: Int
     private let closing = Latch<Void>()
@@ -27,11 +29,17 @@ final class ServeSession: Sendable {
     /// The ids of the holds that may have no timer yet.
     private let youngHolds = Mutex<[Int64]>([])
     private let running = BackgroundTasks()
+    /// When the last deferred release takes effect.
+    private let deferralEnd = Mutex<LeaseClock.Instant?>(nil)
+
+    /// The kernel ends the other processes of a container, and Node its last file operations, well within this time.
+    private static let deferral = Duration.seconds(1)
 
     /// `store` must be the store of `service`.
     init(
         _ service: LockService,
         store: any LockStore,
+        simulation: ServeSimulation? = nil,
         limit: Int = ServeLimits.openRequests,
         warn: @escaping @Sendable (String) -> Void,
         send: @escaping @Sendable (ServeEvent) -> Void
@@ -39,6 +47,7 @@ final class ServeSession: Sendable {
         self.service = service
         clock = service.clock
         executor = store.executor
+        self.simulation = simulation
         self.limit = limit
         self.warn = warn
         self.send = send
@@ -65,7 +74,10 @@ final class ServeSession: Sendable {
             open(id) { try await ServedQuery(id: id, session: self).history(of: name) }
         case .connect(let id, let timeout):
             open(id) { try await ServedQuery(id: id, session: self).connect(timeout: timeout) }
-        case .release(let id, let outcome):
+        case .simulate(let id, let request):
+            open(id) { try await self.simulate(request, as: id) }
+        case .release(let id, let outcome, let isDeferred):
+            if isDeferred { deferRelease(of: id) }
             release(id, outcome)
         case .clock(let seconds):
             ownerClock.withLock { $0.report(seconds, at: clock.now) }
@@ -74,13 +86,19 @@ final class ServeSession: Sendable {
         }
     }
 
-    /// Ends all requests, and closes the service.
-    func close() async {
+    /// Ends all requests, and closes the service. With `defersReleases`, the locks that are still held last a moment
+    /// longer.
+    func close(defersReleases: Bool = false) async {
         closing.open(())
         // End the newest first: newer requests tend to wait for older ones, and need not be granted on the way out.
         let ids = requests.withLock { $0.keys.sorted(by: >) }
+        if defersReleases { ids.forEach(deferRelease) }
         for id in ids { release(id, nil) }
         try? await running.idle.value()
+        // Such a store frees the locks when the service closes. If this process is killed first, its session expires.
+        if !service.capabilities.releasesLater, let end = deferralEnd.withLock({ $0 }) {
+            try? await clock.sleep(until: end)
+        }
         timers.close()
         await service.close()
     }
@@ -109,6 +127,22 @@ final class ServeSession: Sendable {
         send(.ended(id: id, failure))
     }
 
+    private func simulate(_ request: SimulationRequest, as id: Int64) async throws -> ServeEvent {
+        guard let simulation else { throw LockError.invalid(#""simulate" needs dlock serve --simulate"#) }
+        try await simulation.perform(request)
+        // A test goes on at the answer, and must know of a loss by then.
+        for request in requests.withLock({ Array($0.values) }) { request.hold?.update() }
+        return .ended(id: id, nil)
+    }
+
+    /// Call it before the release.
+    private func deferRelease(of id: Int64) {
+        guard let hold = requests.withLock({ $0[id] })?.hold else { return }
+        let end = clock.now.advanced(by: Self.deferral)
+        deferralEnd.withLock { $0 = end }
+        hold.keep(until: end)
+    }
+
     private func release(_ id: Int64, _ outcome: RunOutcome?) {
         // Tell `turns` under the mutex. Otherwise a request that is just ending could stay there as releasing for ever.
         let released = requests.withLock { requests -> (OpenRequest, OpenRequest.Phase)? in
@@ -127,19 +161,19 @@ final class ServeSession: Sendable {
     }
 
     private func open(_ id: Int64, _ acquire: ServeAcquireRequest) {
-        guard admit(id) else { return }
+        guard admit(id, for: acquire.request.name) else { return }
         let turn = turns.add(id, acquire.request)
         let request = ServedRequest(id: id, acquire: acquire, turn: turn, start: clock.now, session: self)
-        start(id, turn: turn) { try await request.run() }
+        start(id, for: acquire.request.name, turn: turn) { try await request.run() }
     }
 
     private func open(_ id: Int64, _ once: OnceRequest) {
-        guard admit(id) else { return }
+        guard admit(id, for: once.lock.name) else { return }
         // Make the schedule on this thread, since a task runs on the store's event loop, which a time zone would block.
         let schedule = Result { try once.makeSchedule() }
         let turn = turns.addJob(id, for: once.lock.name)
         let now = clock.now
-        start(id, turn: turn) {
+        start(id, for: once.lock.name, turn: turn) {
             try await ServedJob(id: id, request: once, schedule: schedule.get(), turn: turn, start: now, session: self)
                 .run()
         }
@@ -157,7 +191,7 @@ final class ServeSession: Sendable {
     }
 
     /// Returns whether a request with this id may be opened, and refuses it if not.
-    private func admit(_ id: Int64) -> Bool {
+    private func admit(_ id: Int64, for name: LockName? = nil) -> Bool {
         let (isOpen, count) = requests.withLock { ($0[id] != nil, $0.count) }
         guard !isOpen else {
             refuse(nil, "the id \(id) is in use until its event \"ended\"")
@@ -167,16 +201,23 @@ final class ServeSession: Sendable {
             send(.ended(id: id, .tooManyRequests(limit: limit)))
             return false
         }
+        // The last tenth is for other names, so that the waiters of one slow holder cannot fail all requests.
+        let share = limit - limit / 10
+        if count >= share, let name, requests.withLock({ $0.values.contains { $0.name == name } }) {
+            send(.ended(id: id, .tooManyRequests(limit: share, for: name)))
+            return false
+        }
         return true
     }
 
     /// Runs a request in a task of its own, until it has ended or holds its locks.
     private func start(
         _ id: Int64,
+        for name: LockName? = nil,
         turn: RequestTurns.Turn?,
         _ work: @escaping @Sendable () async throws -> RequestResult
     ) {
-        let request = OpenRequest(id: id, turn: turn)
+        let request = OpenRequest(id: id, name: name, turn: turn)
         requests.withLock { $0[id] = request }
         running.begin()
         let task = Task.begun(on: executor) { [self] in

@@ -87,6 +87,9 @@ final class ServedHold: Sendable {
         }
     }
 
+    /// Makes the release take effect at `end` at the earliest.
+    func keep(until end: LeaseClock.Instant) { leases.keep(until: end) }
+
     /// Stops the events, and releases the locks. Returns the event `ended`.
     func end() async -> ServeEvent {
         let timer = state.withLock { state in
@@ -117,7 +120,8 @@ final class ServedHold: Sendable {
         return .ended(id: id, failure, isPending: results.contains(.pending))
     }
 
-    private func update() {
+    /// Sends the events that are due now.
+    func update() {
         state.withLock { state in
             guard !state.isEnding else { return }
             report(&state, at: session.clock.now)

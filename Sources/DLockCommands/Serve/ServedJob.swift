@@ -21,7 +21,9 @@ struct ServedJob {
 
     /// Waits for the lock, if the job is due.
     func run() async throws -> RequestResult {
-        let marker = try request.makeMarker(of: lock, schedule)
+        // A simulated date stands still, so that the wait for a period would never end.
+        let marker = try request.makeMarker(of: lock, session.simulation == nil ? schedule : schedule.withoutLead)
+        try session.simulation?.checkNotBusy([lock.name], timeout: request.timeout(for: marker))
         let timeout = try await session.turns.wait(for: turn, timeout: request.timeout(for: marker), since: start)
         session.turns.pass(turn)
         switch try await lock.awaitTurn(marker, timeout: timeout, options: waitOptions) {

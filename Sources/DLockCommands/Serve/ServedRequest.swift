@@ -33,6 +33,7 @@ struct ServedRequest {
     @inline(never)
     private func requestedLocks() throws -> RequestedLocks {
         let request = acquire.request
+        try session.simulation?.checkNotBusy(request.names, timeout: request.timeout)
         return try RequestedLocks(request, in: session.service, ttl: request.ttl, label: request.label)
     }
 

@@ -13,8 +13,10 @@ enum ServeRequest: Sendable {
     case status(id: Int64, LockName)
     case history(id: Int64, LockName)
     case connect(id: Int64, timeout: Duration?)
-    /// Ends the open request `id`, whether it waits or holds. For `once`, the outcome says how the job went.
-    case release(id: Int64, RunOutcome?)
+    /// Ends the open request `id`, whether it waits or holds. For `once`, the outcome says how the job went. A deferred
+    /// release frees its locks a moment later.
+    case release(id: Int64, RunOutcome?, isDeferred: Bool = false)
+    case simulate(id: Int64, SimulationRequest)
     /// A reading of the owner's clock, in seconds. Deadlines are reported on that clock.
     case clock(Double)
     /// `id` is that of a bad request that would have been opened, if it has a readable one.
@@ -22,7 +24,7 @@ enum ServeRequest: Sendable {
 
     /// The values of the field `op`.
     enum Operation: String, CaseIterable {
-        case acquire, release, clock, once, lead, status, connect, history
+        case acquire, release, clock, once, lead, status, connect, history, simulate
     }
 
     /// Whether opening the request reads the system's time zone database, which can block.
@@ -74,7 +76,8 @@ enum ServeRequest: Sendable {
         case .status: return try .status(id: open(), fields.singleName())
         case .history: return try .history(id: open(), fields.singleName())
         case .connect: return try .connect(id: open(), timeout: fields.duration("timeout_seconds"))
-        case .release: return try .release(id: fields.id(), fields.outcome())
+        case .release: return try .release(id: fields.id(), fields.outcome(), isDeferred: fields.flag("deferred") ?? false)
+        case .simulate: return try .simulate(id: open(), SimulationRequest(&fields))
         case .clock: return try .clock(fields.clock())
         }
     }

@@ -65,6 +65,9 @@ public struct LockConfiguration: Sendable {
     /// Called with each warning that is logged, at once and on any thread.
     package var onWarning: (@Sendable (UsageWarning) -> Void)?
 
+    /// Called with a message when renewals begin to fail: once for each cause in an outage, and on any thread.
+    package var onFailingRenewal: (@Sendable (String) -> Void)?
+
     /// Called when a task waits for a lock whose holder waits for it.
     package var onDeadlock: (@Sendable (LockName, Contention.Deadlock) -> Void)?
     /// Runs the tasks of bodies and requests; the default executor if `nil`. A simulation decides here when they go on.

@@ -69,7 +69,7 @@ final class LeaseKeeper: Sendable {
         renewals = BackgroundTasks(executor: store.executor)
         interruption = Interruption(executor: configuration.taskExecutor)
         usage = StoreUsage.of(store)
-        log = LeaseLog(logger: configuration.logger)
+        log = LeaseLog(logger: configuration.logger, onFailingRenewal: configuration.onFailingRenewal)
         outages = OutagePolicy(store: store, random: configuration.random)
         claimReturn = ClaimReturn(
             store: store,

@@ -4,9 +4,13 @@ import Synchronization
 /// The log messages about leases. Metadata is made only when the log level is enabled.
 final class LeaseLog: Sendable {
     let logger: Logger
+    private let onFailingRenewal: (@Sendable (String) -> Void)?
     private let outage = Mutex(RenewalOutage())
 
-    init(logger: Logger) { self.logger = logger }
+    init(logger: Logger, onFailingRenewal: (@Sendable (String) -> Void)?) {
+        self.logger = logger
+        self.onFailingRenewal = onFailingRenewal
+    }
 
     func changed(_ record: LeaseRecord, to state: LeaseState, at now: LeaseClock.Instant) {
         switch state {
@@ -27,6 +31,11 @@ final class LeaseLog: Sendable {
         let error = record.renewalFailure
         let owner = record.owner
         let isNewCause = outage.withLock { $0.add(owner, error, until: expiry, at: now) }
+        if isNewCause, let onFailingRenewal {
+            let cause = error?.description ?? "the store does not answer"
+            let rest = now.duration(to: expiry).shortText
+            onFailingRenewal("the renewal of \"\(record.claim.name)\" is failing, and its lease ends in \(rest): \(cause)")
+        }
         logger.log(
             level: isNewCause ? .warning : .debug,
             "Renewal of the lease is failing",

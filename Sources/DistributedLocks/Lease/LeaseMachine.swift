@@ -67,7 +67,7 @@ struct LeaseMachine: ~Copyable, Sendable {
     private let pace: RenewalPace
     private let storeKeeps: Bool
     /// When `holdAtLeast` is reached; `nil` without one.
-    let earliestEnd: LeaseClock.Instant?
+    private(set) var earliestEnd: LeaseClock.Instant?
     private let latestEnd: LeaseClock.Instant?
     /// Whether a user has got the lease, and may rely on it.
     private(set) var isHandedOut = false
@@ -231,6 +231,12 @@ struct LeaseMachine: ~Copyable, Sendable {
         let late = clockReached(now)
         if case .live = phase { isHandedOut = true }
         return late
+    }
+
+    /// A release takes effect at `end` at the earliest, as with `holdAtLeast`. `holdAtMost` still counts.
+    mutating func keep(until end: LeaseClock.Instant) {
+        let end = min(end, latestEnd ?? end)
+        earliestEnd = max(earliestEnd ?? end, end)
     }
 
     /// A body begins under the lease.

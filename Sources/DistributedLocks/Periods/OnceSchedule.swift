@@ -64,7 +64,7 @@ package struct OnceSchedule: Hashable, Sendable {
     var zone: ZoneRules { if case .calendar(_, let zone) = slots { zone } else { .utc } }
 
     /// The same slots, for a caller that waits by the store's clock and so is never early.
-    var withoutLead: OnceSchedule {
+    package var withoutLead: OnceSchedule {
         var schedule = self
         schedule.longestLead = 0
         return schedule

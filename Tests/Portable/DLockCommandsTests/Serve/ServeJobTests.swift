@@ -233,7 +233,7 @@ struct ServeJobTests {
         await scene.clock.advance(by: .seconds(45))
         #expect(scene.story(of: 1) == ["held", "ended"])
         #expect(scene.story(of: 2) == ["held", "not_recorded"])
-        #expect(scene.warnings.map { $0.contains("\"job\" may not be recorded") } == [true])
+        #expect(scene.warnings.count { $0.contains("\"job\" may not be recorded") } == 1)
         scene.store.reconnect()
         await scene.session.close()
     }

@@ -37,19 +37,23 @@ final class ServeScene: Sendable {
     init(
         lifetime: StoreCapabilities.Lifetime = ServeScene.expiring,
         limit: Int = 100,
-        tokenOffset: UInt64 = 0
+        tokenOffset: UInt64 = 0,
+        simulates: Bool = false
     ) {
-        let memory = MemoryStore(clock: clock.leaseClock, lifetime: lifetime)
+        let simulation = simulates ? ServeSimulation(clock: clock.leaseClock) : nil
+        let memory = simulation?.open { _ in }.store ?? MemoryStore(clock: clock.leaseClock, lifetime: lifetime)
         store = FaultyStore(memory).sparingHistories()
         var configuration = LockConfiguration()
         configuration.logger = .silent
         configuration.random = RandomSource(SeededGenerator(seed: 1))
         configuration.tokenOffset = tokenOffset
         rival = LockService(memory, configuration: configuration)
+        configuration.onFailingRenewal = { [log] text in log.warnings.withLock { $0.append(text) } }
         let service = LockService(store, configuration: configuration)
         session = ServeSession(
             service,
             store: store,
+            simulation: simulation,
             limit: limit,
             warn: { [log] text in log.warnings.withLock { $0.append(text) } },
             send: log.add

@@ -26,7 +26,7 @@ extension FuzzTarget {
             case .once(let id, let once):
                 try require(ServeLimits.ids.contains(id), "an id is within its limits")
                 try checkPeriods(of: once)
-            case .lead(let id, _), .status(let id, _), .history(let id, _), .connect(let id, _):
+            case .lead(let id, _), .status(let id, _), .history(let id, _), .simulate(let id, _), .connect(let id, _):
                 try require(ServeLimits.ids.contains(id), "an id is within its limits")
             case .bad(let id, let message):
                 try checkAnswer(id: id ?? 0, ServeFailure(LockError.invalid(message)))
@@ -63,7 +63,8 @@ extension FuzzTarget {
         case .status(let id, let name): "status \(id) \(name)"
         case .history(let id, let name): "history \(id) \(name)"
         case .connect(let id, _): "connect \(id)"
-        case .release(let id, _): "release \(id)"
+        case .release(let id, _, _): "release \(id)"
+        case .simulate(let id, let request): "simulate \(id) \(request)"
         case .clock(let seconds): "clock \(seconds)"
         case .bad(_, let message): message
         }
