@@ -124,7 +124,9 @@ require_client_tests() {
 # The servers, frameworks and bundlers in which Clients/HostTests runs the clients.
 require_host_tests() {
     require_python_packages .venv-hosts 'gunicorn[gevent]==27.0.1' gevent==26.9.0 eventlet==0.41.4 APScheduler==3.11.4 \
-        'celery[redis]==5.7.0' redis==8.1.0 fastapi==0.170.12 uvicorn==0.59.0
+        'celery[redis]==5.7.0' redis==8.1.0 fastapi==0.170.12 uvicorn==0.59.0 httpx2==2.19.1 pytest==9.2.0 \
+        prometheus-client==0.27.0 opentelemetry-sdk==1.46.2 psycopg==3.3.11
+    require_postgres   # for the guard's recipe; it brings psycopg's libpq
     require_command redis-server redis-server   # Celery's broker
     require_command uwsgi_python3 uwsgi-plugin-python3   # PyPI has only its source
     require_command esbuild esbuild
