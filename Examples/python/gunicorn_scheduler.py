@@ -46,7 +46,7 @@ def run_scheduler(term: Lease) -> None:
 
 
 def post_worker_init(worker: Any) -> None:
-    worker.campaign = locks.lead("scheduler")
+    worker.campaign = locks.lead("scheduler", restart="always")
     worker.candidate = Thread(target=worker.campaign.run, args=[run_scheduler])
     worker.candidate.start()
 
