@@ -1,13 +1,12 @@
 """The examples of the guide to testing. Those in Python and JavaScript are tests, which must fail for faulty code."""
 
 import re
-import sys
 
 from manual import PageTests, code_blocks, runs
 from support import HostTest
 
 SENDING = "sending the report"
-BUSY = "A busy lock"
+KIT = "The test kit"
 
 
 class TestingPageTests(PageTests, HostTest):
@@ -21,13 +20,15 @@ class TestingPageTests(PageTests, HostTest):
         self.write_script("import.sh", "exec dlock run import -- sleep 600")
 
     def example(self, index=-1):
-        """The page prints the start of the tests' file only once, as the first block of its language."""
+        """The page prints the start of the tests' file only once."""
         if self.language == "sh":
             return super().example()
-        start = code_blocks(self.page)[BUSY, self.language][0]
+        [start] = code_blocks(self.page)[KIT, self.language]
         name = "test_report.py" if self.language == "python" else "report.test.mjs"
         (self.folder / name).write_text(f"{start}\n{self.blocks[index]}")
-        return [sys.executable, "-B", "-m", "unittest"] if self.language == "python" else [self.program("node"), "--test"]
+        if self.language == "python":
+            return [self.program(".venv-hosts/bin/pytest"), "--quiet", "--capture=no", name]
+        return [self.program("node"), "--test"]
 
     def run_example(self):
         """The example brings its own store, so it must not create the one that it has inherited."""
@@ -42,18 +43,28 @@ class TestingPageTests(PageTests, HostTest):
         self.wait_until("the end of the faulty example", program.has_ended)
         self.expect(program.popen.returncode != 0 and "AssertionError" in program.output(), "The example has missed a fault.")
 
-    @runs(BUSY, "sh", "python", "js")
+    @runs(KIT, "python", "js")
+    def test_each_test_gets_an_empty_store_although_none_is_named(self, language):
+        del self.environment["DLOCK_STORE"]
+        [daily] = code_blocks(self.page)["Time", language]
+        test = daily[daily.index("def test_" if language == "python" else 'test("') :]
+        self.blocks = [daily + test.replace("test_", "test_again_")]
+        self.assertEqual(self.run_example().output().count(SENDING), 4)
+
+    @runs("A busy lock", "sh", "python", "js")
     def test_the_report_is_sent_only_when_the_lock_is_free(self, language):
         program = self.run_example()
         self.assertEqual(program.output().count(SENDING), 1)
         if language == "sh":
             self.assertEqual(program.lines("exit code"), ["75"])
         else:
-            self.expect_failure_with(r'cquire\("report"', 'cquire("another"')
+            self.expect_failure_with(r'ock\("report"', 'ock("another"')
 
     @runs("Time", "sh", "python", "js")
-    def test_three_calls_in_two_slots_send_two_reports(self, language):
+    def test_three_calls_on_two_days_send_two_reports(self, language):
         self.assertEqual(self.run_example().output().count(SENDING), 2)
+        if language != "sh":
+            self.expect_failure_with('"day"', '"month"')
 
     @runs("A lost lock", "sh", "python", "js")
     def test_the_import_stops_after_a_loss(self, language):

@@ -2,10 +2,9 @@
 
 import os
 import signal
-import sys
 
 from broker import BrokerTest
-from support import ROOT, HostTest
+from support import ROOT
 from web import WebTest
 
 EXAMPLES = ROOT / "Examples/python"
@@ -67,9 +66,3 @@ class CeleryTaskTest(BrokerTest):
 
     def is_import_locked(self):
         return self.dlock("status", "--held-here", "import").returncode == 0
-
-
-class UnitTestTest(HostTest):
-    def test_a_unit_test_makes_a_lease_lost(self):
-        process = self.run_to_end(sys.executable, EXAMPLES / "test_lost_lease.py")
-        self.expect("Ran 1 test" in process.output(), "The unit test has not run.")

@@ -1,35 +1,31 @@
 // @ts-check
 // A unit test in which the code under test loses its lock. It needs dlock, but no server:
 //
-//   deno test --config Examples/deno/deno.json --allow-run=dlock --allow-write Examples/deno/loss.test.js
+//   deno test --config Examples/deno/deno.json --allow-run=dlock Examples/deno/loss.test.js
 
 import assert from "node:assert/strict";
-import { LockLostError, Locks, simulateLoss } from "swift-distributed-locks";
+import { isolated, LockLostError, Locks } from "swift-distributed-locks";
 
-/** The code under test. @param {Locks} locks @param {string[]} rows @param {(row: string) => void} write */
-function importRows(locks, rows, write) {
-    return locks.withLock("import", ({ check }) => {
+const locks = new Locks();
+
+/** The code under test. @param {string[]} rows @param {(row: string) => Promise<void>} write */
+function importRows(rows, write) {
+    return locks.withLock("import", async ({ check }) => {
         for (const row of rows) {
             check();
-            write(row);
+            await write(row);
         }
     });
 }
 
 Deno.test("the import stops when it loses its lock", async () => {
-    const folder = await Deno.makeTempDir();
-    const locks = new Locks(folder);
-    try {
-        /** @type {string[]} */
-        const written = [];
-        const work = importRows(locks, ["first", "second"], (row) => {
-            written.push(row);
-            simulateLoss(locks, "import");
-        });
-        await assert.rejects(work, LockLostError);
-        assert.deepEqual(written, ["first"]);
-    } finally {
-        await locks.close();
-        await Deno.remove(folder, { recursive: true });
-    }
+    await using store = await isolated(locks);
+    /** @type {string[]} */
+    const written = [];
+    const work = importRows(["first", "second"], async (row) => {
+        written.push(row);
+        if (row === "first") await store.lose("import");
+    });
+    await assert.rejects(work, LockLostError);
+    assert.deepEqual(written, ["first"]);
 });

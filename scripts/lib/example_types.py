@@ -23,11 +23,14 @@ locks = Locks()
 """
 # Unlike mypy, Deno cannot allow all unknown names. Add here those that a new example leaves to the reader.
 READERS_NAMES = """
-    assert copy db deposit lockTest logger markPaid markShipped rows runScheduler sendInvoices sendReport signal sleep writeRow zone
+    assert copy db deposit logger markPaid markShipped rows runScheduler sendInvoices sendReport signal sleep test writeRow zone
 """
 JAVASCRIPT_GLOBALS = """
 declare const Locks: typeof import("swift-distributed-locks").Locks;
+declare const LockLostError: typeof import("swift-distributed-locks").LockLostError;
+declare const LockTimeoutError: typeof import("swift-distributed-locks").LockTimeoutError;
 declare const locks: import("swift-distributed-locks").Locks;
+declare const store: import("swift-distributed-locks").SimulatedStore;
 """
 
 
@@ -60,7 +63,11 @@ def check_javascript(deno: str, folder: Path) -> bool:
     (folder / "globals.d.ts").write_text(JAVASCRIPT_GLOBALS + "".join(stand_ins))
     (folder / "Clients").symlink_to(ROOT / "Clients")  # The README imports the client by its path.
     configuration = {
-        "imports": {"swift-distributed-locks": "./Clients/JavaScript/mod.js"},
+        "imports": {
+            "swift-distributed-locks": "./Clients/JavaScript/mod.js",
+            "prom-client": "./Clients/HostTests/stand-ins/prom-client.js",
+            "@opentelemetry/api": "./Clients/HostTests/stand-ins/opentelemetry.js",
+        },
         "compilerOptions": {
             "types": ["./globals.d.ts"],
             "checkJs": True,

@@ -2,7 +2,7 @@
 """Tests the examples that are no part of the Swift tests: examples.py BUILD
 
 BUILD is the folder with dlock and OrderServer. Files for Kubernetes, systemd and CI are checked against their schemas, and their
-commands are run, failed and cancelled. The server is started on a real Redis.
+commands are run, failed and cancelled. The servers are started on a real Redis.
 """
 
 import concurrent.futures
@@ -34,6 +34,7 @@ EXAMPLES = pathlib.Path("Examples").resolve()
 DOCS = pathlib.Path("docs").resolve()
 UNIT = pathlib.Path("scripts/lib/package/dlock@.service").resolve()
 TOOLS = pathlib.Path(sys.executable).parent
+HOSTS = pathlib.Path(".venv-hosts/bin").absolute()
 
 
 def load(name: str) -> Any:
@@ -239,10 +240,19 @@ def listens(port: int) -> bool:
         return probe.connect_ex(("127.0.0.1", port)) == 0
 
 
-def ship(port: int, order: int) -> int:
+def request(port: int, method: str, path: str) -> tuple[int, str]:
     with contextlib.closing(http.client.HTTPConnection("127.0.0.1", port, timeout=120)) as connection:
-        connection.request("POST", f"/orders/{order}/ship")
-        return connection.getresponse().status
+        connection.request(method, path)
+        response = connection.getresponse()
+        return response.status, response.read().decode()
+
+
+def ship(port: int, order: int) -> int:
+    return request(port, "POST", f"/orders/{order}/ship")[0]
+
+
+def pay(port: int, order: int) -> str:
+    return request(port, "POST", f"/orders/{order}/payment")[1]
 
 
 class OrderServer(Case):
@@ -272,6 +282,53 @@ class OrderServer(Case):
             self.assertEqual(request.result(), 200)
         self.assertEqual(server.wait(120), 0)
         self.assertEqual(self.redis.ask("EXISTS", "orders/42"), "0")
+
+
+class Shop(Case):
+    def setUp(self) -> None:
+        super().setUp()
+        self.environment["PYTHONPATH"] = f"{EXAMPLES}/python/shop:{EXAMPLES.parent}/Clients/Python"
+        self.environment["PYTHONDONTWRITEBYTECODE"] = "1"
+        self.log = self.folder / "log"
+
+    def start(self) -> tuple[subprocess.Popen[bytes], int]:
+        port = free_port()
+        log = self.stack.enter_context(self.log.open("a"))
+        command = [str(HOSTS / "uvicorn"), "app:app", f"--port={port}"]
+        server = subprocess.Popen(command, cwd=self.folder, env=self.environment, stdout=log, stderr=log)
+        self.stack.callback(server.wait)
+        self.stack.callback(server.kill)
+        wait_until("shop", lambda: listens(port))
+        return server, port
+
+    def status(self, name: str) -> Any:
+        return json.loads(self.succeed("dlock", "status", "--json", name))
+
+    def test_its_unit_tests_pass_without_a_store(self) -> None:
+        del self.environment["DLOCK_STORE"]
+        self.succeed(HOSTS / "pytest", "-p", "no:cacheprovider", "--basetemp=tests", EXAMPLES / "python/shop")
+
+    def test_two_replicas_charge_once_run_the_job_and_hand_over_the_leadership(self) -> None:
+        leader, leader_port = self.start()
+        wait_until("leader", lambda: bool(self.status("receipts")["holders"]))
+        _, port = self.start()
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            # On a machine that stands still, one of them times out.
+            replies = list(pool.map(pay, [leader_port, port], [42, 42]))
+        self.assertEqual(self.log.read_text().count("charged order 42"), replies.count('"paid"'))
+        self.assertEqual(replies.count('"paid"'), 1, replies)
+        wait_until("invoices", lambda: bool(self.status("invoices").get("last_run")))
+
+        leader.terminate()
+        leader.wait(120)
+        wait_until("payment", lambda: "paid" in pay(port, 43))
+        wait_until("receipt", lambda: "sent the receipt for order 43" in self.log.read_text())
+        self.assertNotIn("Traceback", self.log.read_text())
+
+        series = 'lock_acquire_seconds_count{kind="term",outcome="acquired"} 1.0'
+        wait_until("metrics", lambda: series in request(port, "GET", "/metrics")[1])
+        (self.folder / "metrics").write_text(request(port, "GET", "/metrics")[1])
+        self.succeed("sh", "-c", "grep -E '^(# [A-Z]+ )?lock_' metrics | promtool check metrics")
 
 
 if __name__ == "__main__":
