@@ -1,39 +1,44 @@
-"""The exit of a container's program releases its locks, after the program's own listeners."""
+"""A container's program releases nothing at its exit, since its work can outlast its last listener."""
 
-from javascript_exit import CLEANED_UP, ContainerTest
+import json
+import os
+import select
+import subprocess
+
+from javascript import CLIENT, PACKAGE, JavaScriptTest
+from support import WAIT
 
 
-class ExitTest(ContainerTest):
-    def test_node_releases(self):
-        for ending in "process.exit", "end":
-            self.assertEqual(self.run_in_container(self.node(), ending), (CLEANED_UP, True), ending)
+class ContainerExitTest(JavaScriptTest):
+    def setUp(self):
+        super().setUp()
+        self.container = [self.program("unshare"), "--map-root-user", "--pid", "--fork", "--mount-proc", "--kill-child"]
+        if subprocess.run([*self.container, "true"], capture_output=True, timeout=WAIT, check=False).returncode != 0:
+            self.skipTest("this user cannot make a PID namespace")
+        self.copy_programs("exits.mjs")
+        (self.folder / "node_modules").mkdir()
+        (self.folder / "node_modules" / PACKAGE).symlink_to(CLIENT)
+        (self.folder / "package.json").write_text(json.dumps({"dependencies": {PACKAGE: "*"}}))
 
-    def test_deno_releases(self):
-        for ending in "process.exit", "end":
-            self.assertEqual(self.run_in_container(self.deno(), ending), (CLEANED_UP * 2, True), ending)
-        self.assertEqual(self.run_in_container(self.deno(), "Deno.exit", "timer"), (CLEANED_UP, True))
+    def open_slow_volume(self, name):
+        """A FIFO that is never read: a large write to it begins, and does not end."""
+        os.mkfifo(self.folder / name)
+        reader = os.open(self.folder / name, os.O_RDONLY | os.O_NONBLOCK)
+        self.addCleanup(os.close, reader)
+        return reader
 
-    def test_a_program_under_a_shell_releases(self):
-        shell = ["sh", "-c", '"$@"; exit', "sh"]
-        self.assertEqual(self.run_in_container([*shell, *self.node()], "process.exit"), (CLEANED_UP, True))
+    def test_node_keeps_the_lock_while_a_write_outlasts_the_listeners(self):
+        for form in "withLock", "acquire":
+            name = self.name(form)
+            reader = self.open_slow_volume(f"{name}.fifo")
+            program = self.start(*self.container, self.program("node"), "exits.mjs", name, form, "slow write")
+            self.expect(select.select([reader], [], [], WAIT)[0], "The write has not begun.")
+            program.send_line()
+            self.wait_for_lines(program, "writing")
+            self.expect_held(name)
+            self.assertEqual(program.output(), "exit under the lock\nwriting under the lock\n")
 
-    def test_nothing_is_released_ahead_of_a_listener(self):
-        output, _ = self.run_in_container(self.node(), "process.exit", "unnoticed")
-        self.assertEqual(output, CLEANED_UP)
-
-    def expect_node_not_to_release(self, *variant, parent=()):
-        output, _ = self.run_in_container([*parent, *self.node()], "checked exit", *variant)
-        self.assertEqual(output, CLEANED_UP + "still held\n", variant)
-
-    def test_node_releases_nothing_under_work_that_may_go_on(self):
-        for variant in "thread", "file", "child", "emit":
-            self.expect_node_not_to_release(variant)
-
-    def test_a_service_of_systemd_leaves_the_release_to_dlock(self):
-        (self.folder / "systemd").symlink_to(self.program("sh"))
-        self.expect_node_not_to_release(parent=["./systemd", "-c", '"$@"; exit', "sh"])
-
-    def test_deno_releases_nothing_under_a_thread_that_still_runs(self):
-        # Deno has no hook after its listeners. If it releases nothing, dlock's input closes only as the container ends.
-        _, is_released = self.run_in_container(self.deno(), "process.exit", "thread", release_seconds=3)
-        self.assertFalse(is_released)
+    def test_the_listeners_of_deno_run_under_the_lock(self):
+        deno = [self.program(".venv/bin/deno"), "run", "--no-prompt", "--allow-run=dlock"]
+        program = self.run_to_end(*self.container, *deno, "exits.mjs", self.name("deno"), "withLock", "at once")
+        self.assertCountEqual(program.output().splitlines(), ["exit under the lock", "unload under the lock"])

@@ -56,11 +56,11 @@ export interface Lease extends AsyncDisposable {
     /** What a pool has granted. Empty for other locks. */
     readonly resources: readonly string[];
     /**
-     * Aborts with a `LockLostError` when the lock is lost. Aborts with a `LockReleasedError`, before the release, when
-     * a body throws and at the end of a leader's term. The release does not wait for aborted work.
+     * Aborts with a `LockLostError` when the lock is lost. Aborts with a `LockReleasedError`, before the release, at
+     * `release()`, at the end of `await using`, when a body throws, and at the end of a leader's term. The release does
+     * not wait for aborted work.
      *
      * It does not abort when the body of `withLock` or `once` returns, since the result may be a stream that uses it.
-     * Nor does it at `release()`, or at the end of `await using`.
      */
     readonly signal: AbortSignal;
     /**
@@ -70,7 +70,10 @@ export interface Lease extends AsyncDisposable {
      * blocked event loop has let the pipe fill up, it blocks until dlock has caught up, for about a second at most.
      */
     readonly check: () => void;
-    /** Releases the lock. Only the first call can throw: `LockLostError`, or `DlockError` if dlock does not answer. */
+    /**
+     * Aborts the signal, and releases the lock. Only the first call can throw: `LockLostError`, or `DlockError` if
+     * dlock does not answer.
+     */
     readonly release: () => Promise<void>;
     /**
      * After `release()`: true if the store has not confirmed it within 5 s. dlock keeps trying, and others may wait
@@ -238,6 +241,13 @@ export interface LeadOptions extends Pick<LockOptions, "ttlMs"> {
     /** The election's value, such as this server's address. Others read it as the `label` of the holder. */
     label?: string | undefined;
     /**
+     * When to campaign again: after a loss (the default), or also after the body has returned or thrown.
+     *
+     * With `always`, an error of the body becomes a warning. Campaigns begin at least a second apart; while the body
+     * keeps failing, that time doubles up to a minute, as in `dlock lead --restart always`.
+     */
+    restart?: "on_loss" | "always" | undefined;
+    /**
      * Ends the campaign, which then throws the signal's reason. It also aborts the signal of a leader's body. That
      * process leads until its body ends, and no campaign follows.
      */
@@ -308,21 +318,67 @@ export interface Participant {
     readonly guardedBy?: number;
 }
 
+/** The end of a wait or of a hold, for the option `onEvent`. Members that do not apply are left out. */
+export interface LockEvent {
+    /** `job` is `once` or `rerun`, and `term` is `lead`. */
+    readonly kind: "lock" | "job" | "term";
+    /** The first of `names`. */
+    readonly name: string;
+    /** The names of the request. Bytes are read as UTF-8. */
+    readonly names: readonly string[];
+    /** A `release` follows each `acquire` whose outcome is `acquired`, also after a loss. */
+    readonly stage: "acquire" | "release";
+    /**
+     * How the stage has ended. More outcomes may follow.
+     *
+     * - A wait: `acquired`, `busy`, `timed_out`, `cancelled`, `unreachable`, `denied` or `failed`, as in Swift's
+     *   metrics; or `already_done`, for a job that is skipped.
+     * - A hold: `lost` or `released`. A job whose body has run has `succeeded` or `failed` in place of `released`.
+     */
+    readonly outcome:
+        | "acquired"
+        | "busy"
+        | "timed_out"
+        | "cancelled"
+        | "unreachable"
+        | "denied"
+        | "failed"
+        | "already_done"
+        | "released"
+        | "lost"
+        | "succeeded";
+    /** From the request to its answer. */
+    readonly waitMs: number;
+    /** From the grant to the end of the release. */
+    readonly holdMs?: number;
+    /** The lease's `token`. It is a `bigint`, which `JSON.stringify` refuses. */
+    readonly token?: bigint;
+    /** The `reason` of the `LockLostError`, if the outcome is `lost`. */
+    readonly reason?: string;
+}
+
 /** The options of `new Locks`. */
 export interface LocksOptions {
     /**
      * The path of the `dlock` program. Without it, the client runs the first of these:
      *
      * 1. `bin/dlock` beside `mod.js`. Deno must be allowed to run that file, and to read the package's folder.
-     * 2. The one on `PATH`.
+     * 2. The one on `PATH`. Under `npm run`, the platform's package comes first there.
      * 3. The one in the platform's package, such as `swift-distributed-locks-linux-x64`.
      *
      * It skips one that Deno may not run, or that is older than this client, if another will do.
      */
     dlock?: string | undefined;
     /**
-     * Gets the warnings of the client and of dlock, which otherwise go to standard error. If it throws, the warning
-     * goes to standard error too.
+     * Gets the end of each wait and each hold, for metrics and traces. It runs in the asynchronous context of the
+     * request. A promise that it returns is not awaited, and an error becomes a warning.
+     *
+     * A call that throws before it makes a request, as for an unknown option, has no event.
+     */
+    onEvent?: ((event: LockEvent) => unknown) | undefined;
+    /**
+     * Gets the warnings of the client and of dlock, such as failing renewals and losses, which otherwise go to standard
+     * error. If it throws, the warning goes to standard error too.
      */
     onWarning?: ((message: string) => unknown) | undefined;
 }
@@ -333,7 +389,8 @@ export interface LocksOptions {
  *
  * **Requests.** Locks are not re-entrant: two requests of one program conflict as two programs do. Requests for one
  * name join its queue in the order of the calls, also after a cancellation. Requests for several names and for pools
- * have no such order. At most 10,000 requests can wait or hold at once.
+ * have no such order. At most 10,000 requests can wait or hold at once; the last 1,000 are kept for names that have no
+ * open request.
  *
  * **The event loop.** A wait, a campaign, a release, and the body of `withLock`, `once` or `lead` keep the program
  * alive. An idle client and a lease from `acquire` do not. So a body whose promise never settles keeps its lock.
@@ -345,14 +402,8 @@ export interface LocksOptions {
  * **Signals and exits.** If the program gets INT or TERM and cleans up, the locks stay held until their release. If it
  * exits or is killed, dlock releases them.
  *
- * In a container, dlock ends with PID 1. So a program that is PID 1, or its child, releases the main thread's locks
- * itself, after its `exit` and `unload` listeners, and waits at most 6 s for that. It releases nothing if:
- *
- * - a thread of `node:worker_threads` still runs, or in Node a file operation or a child process, since that may be
- *   work under a lock;
- * - a package such as signal-exit has replaced `process.emit`, since its handlers come last;
- * - a signal kills the program, or Deno ends on an uncaught error, since no listener runs;
- * - an `exit` listener was added in the last second, and after the last request.
+ * A container's end also kills dlock. A server then frees the locks a second later if dlock could still ask for that,
+ * and otherwise when their leases end. For a prompt handover, stop the work and await its release before you exit.
  *
  * **Failures.** If the server does not answer, or dlock is stopped, a lock counts as lost before its lease ends. Locks
  * in files stay held. If dlock is killed, the loss has the reason `dlock_ended`, and the next request starts a new
@@ -416,8 +467,8 @@ export class Locks implements AsyncDisposable {
      * at-least-once work has succeeded, but may be repeated.
      *
      * Throws `InvalidRequestError` inside a lock of the same name: an enclosing `dlock`, or a job, a term or a
-     * `withLock` of this object. `withLock` is recognized only until its body's first `await`; after that, the job
-     * waits for it.
+     * `withLock` of this object. Before Node 24, a process that has not yet run a job recognizes `withLock` only until
+     * its body's first `await`; after that, the job waits for it.
      */
     once<T>(name: Name, options: PeriodOptions, body: (run: PeriodRun) => T | PromiseLike<T>): Promise<OnceResult<T>>;
     once<T>(
@@ -441,13 +492,18 @@ export class Locks implements AsyncDisposable {
     rerun<T>(name: Name, options: RerunOptions, body: (run: PeriodRun) => T | PromiseLike<T>): Promise<T>;
     rerun<T>(name: Name, options: RerunOptions | SlotOptions, body: (run: Run) => T | PromiseLike<T>): Promise<T>;
     /**
-     * Campaigns until this process leads, and then runs `body`. Settles as a body does that ends while it leads.
+     * Campaigns until this process leads, and then runs `body`. Settles as a body does that ends while it leads,
+     * unless `restart` is `always`.
      *
      * The term ends with the body, and its signal then aborts. So a body that only starts a timer must then wait for
      * that signal. The body runs again in each term, so create its resources inside it. A term's `release()` lets the
      * next candidate lead at once; `lead` still ends with its body.
      *
-     * A loss aborts that signal too. `lead` then waits for the body, discards its result, warns, and campaigns again.
+     * A loss aborts that signal too. `lead` then waits for the body, discards its result, and campaigns again.
+     *
+     * A body that reads neither the term's `signal` nor its `check` could lead beside another. If it returns within
+     * 250 ms, `lead` throws `InvalidRequestError`, whatever `restart` says. If it still runs 5 s after a loss, **the
+     * process exits with 80**; in a worker, that thread does. A simulated loss causes no exit.
      *
      * A campaign outlasts an outage of the store. If dlock is killed, it warns, and continues with a new process after
      * a second. Another error, such as a wrong password, is thrown. `close()` ends a campaign with `LocksClosedError`;
@@ -483,6 +539,59 @@ export class Locks implements AsyncDisposable {
     close(): Promise<void>;
     [Symbol.asyncDispose](): Promise<void>;
 }
+
+/** The options of `isolated`. */
+export interface IsolatedOptions {
+    /** The store's date; the present by default. */
+    now?: Date | undefined;
+}
+
+/** A length of time: the sum of its members. A day has 24 hours. */
+export interface Duration {
+    days?: number | undefined;
+    hours?: number | undefined;
+    minutes?: number | undefined;
+    seconds?: number | undefined;
+}
+
+/** The store of one test, from `isolated`. */
+export interface SimulatedStore extends AsyncDisposable {
+    /** Moves the store's date, which decides whether a job is due. It ends no lease, and changes no `Date`. */
+    advance(duration: Duration): Promise<void>;
+    /**
+     * Lets another holder take the lock, which must be free. Each wait for it then times out at once, and a campaign
+     * stands by.
+     */
+    busy(name: Name): Promise<void>;
+    /** Ends `busy`. */
+    free(name: Name): Promise<void>;
+    /**
+     * Releases the lock by force. When this returns, its leases are lost with the reason `revoked`. Throws
+     * `InvalidRequestError` if nobody holds it.
+     */
+    lose(name: Name): Promise<void>;
+    /** Fails the waits and campaigns in this store, and gives the `Locks` its own store again. */
+    close(): Promise<void>;
+}
+
+/**
+ * For tests: gives `locks` an empty store in memory, whose date stands still, until that store is closed. It needs
+ * dlock, but no server. Meanwhile `locks.close()` closes only this store.
+ *
+ * Throws `InvalidRequestError` if `locks` has open requests, or is isolated already.
+ *
+ * ```js
+ * test("the report is sent once a day", async (t) => {
+ *   const store = await isolated(locks, { now: new Date("2027-01-07T03:00Z") });
+ *   t.after(() => store.close());
+ *   assert.equal((await sendReport()).ran, true);
+ *   assert.equal((await sendReport()).ran, false);
+ *   await store.advance({ days: 1 });
+ *   assert.equal((await sendReport()).ran, true);
+ * });
+ * ```
+ */
+export function isolated(locks: Locks, options?: IsolatedOptions): Promise<SimulatedStore>;
 
 /**
  * For tests: makes the leases that `locks` holds for `name` lost, with the reason `revoked`. It also works in `once`
@@ -522,8 +631,8 @@ export class LockLostError extends LockError {
     readonly reason: string;
 }
 /**
- * `check()` was called after the release. Also the signal's reason after a body has thrown, or a term has ended. The
- * kind is `released`.
+ * `check()` was called after the release. Also the signal's reason when it aborts ahead of a release. The kind is
+ * `released`.
  */
 export class LockReleasedError extends LockError {
     constructor();
@@ -544,7 +653,7 @@ export class RunNotRecordedError extends LockError {}
  * do it (`unsupported`).
  */
 export class InvalidRequestError extends LockError {
-    /** `too_many_requests` if 10,000 are open. The same request may succeed later. */
+    /** `too_many_requests` at the limit of open requests. The same request may succeed later. */
     readonly reason: string | undefined;
 }
 /**

@@ -1,6 +1,7 @@
 // @ts-self-types="./mod.d.ts"
 
 export { Locks } from "./src/locks.js";
+export { isolated } from "./src/simulated-store.js";
 export { simulateLoss } from "./src/testing.js";
 export {
     AccessDeniedError,

@@ -1,3 +1,5 @@
+import { clearTimeout, setTimeout } from "./runtime.js";
+
 /**
  * The waits of each signal. They share one listener, since Node warns of a leak at the eleventh.
  * @type {WeakMap<AbortSignal, Set<() => void>>}
@@ -14,6 +16,18 @@ export function onAbort(signal, callback) {
         callbacks.delete(callback);
         if (callbacks.size === 0) signal.removeEventListener("abort", dispatch);
     };
+}
+
+/** Waits for a time, or until one of the signals aborts. @param {number} durationMs @param {AbortSignal[]} signals */
+export async function pause(durationMs, signals) {
+    if (signals.some((signal) => signal.aborted)) return;
+    let end = () => {};
+    const ended = new Promise((resolve) => end = () => resolve(undefined));
+    const timer = setTimeout(end, durationMs);
+    const removals = signals.map((signal) => onAbort(signal, end));
+    await ended;
+    clearTimeout(timer);
+    for (const remove of removals) remove();
 }
 
 /** @this {AbortSignal} */

@@ -1,4 +1,5 @@
 import { Buffer } from "node:buffer";
+import { quoted } from "./warnings.js";
 
 /** @import { Name, Names } from "../mod.d.ts" */
 /** @import { LockError } from "./errors.js" */
@@ -15,6 +16,10 @@ export class Call {
     constructor(names, site) {
         this.#names = names;
         this.#site = site;
+    }
+
+    get quotedNames() {
+        return quoted(this.#names ?? []);
     }
 
     /** Compares bytes, as the store does. @param {Name} name */

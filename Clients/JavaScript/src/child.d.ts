@@ -3,6 +3,8 @@ export interface Command {
     args: string[];
     /** Added to the program's environment. */
     env: Record<string, string>;
+    /** Whether it serves the store of the test kit. */
+    isSimulated?: boolean;
 }
 
 export type Report =

@@ -33,6 +33,11 @@ export function serveCommand(url, { program = findDlock(), sendsWarnings }) {
     return { program, args, env };
 }
 
+/** The same dlock on an empty store in its memory. @param {Command} command @returns {Command} */
+export function simulating(command) {
+    return { ...command, args: [...command.args, "--simulate"], isSimulated: true };
+}
+
 /** @param {Command} command @param {unknown} cause */
 export function cannotStart(command, cause) {
     const { code, name, message } = Object(cause);
@@ -49,7 +54,7 @@ function adviceFor(failure, { program }) {
             return INSTALL;
         case "EACCES":
         case "PermissionDenied":
-            return "It must be a file that this user may execute.";
+            return "It must be a file that this user may execute. If an archive has dropped that right, run chmod +x.";
         case "NotCapable":
             return `Run Deno with --allow-run=${program}. The program must exist when Deno starts.`;
         case "ERR_ACCESS_DENIED":

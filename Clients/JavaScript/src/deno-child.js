@@ -1,7 +1,6 @@
 import { Worker } from "node:worker_threads";
 import { THREAD_SOURCE } from "./deno-thread.generated.js";
 import { denoEnvironment } from "./environment.js";
-import { markAsOwnThread } from "./process-exit.js";
 import { createRing, put, sharedCell, take } from "./ring.js";
 import { steadyNow } from "./runtime.js";
 
@@ -61,7 +60,6 @@ export class DenoChild {
             // Otherwise the worker would run the program's preloads.
             execArgv: [],
         });
-        markAsOwnThread(this.#worker);
         this.#worker.on("message", (message) => this.#receiveMessage(message));
         this.#worker.on("error", (cause) => this.#giveUp(cause));
         this.#worker.on("exit", () => this.#giveUp(new Error("the client's thread has ended")));

@@ -1,76 +1,91 @@
-import { onAbort } from "./abort.js";
+import { pause } from "./abort.js";
 import { LockLostError } from "./errors.js";
-import { leaseOf, stopWork } from "./lease.js";
-import { setTimeout } from "./runtime.js";
+import { leaseOf } from "./lease.js";
+import { invalid } from "./protocol.js";
+import { RestartPause } from "./restart-pause.js";
+import { steadyNow } from "./runtime.js";
 import { answerTo, runAndRelease } from "./scope.js";
-import { described, quoted } from "./warnings.js";
+import { Term } from "./term.js";
+import { described, quoted, traced } from "./warnings.js";
 
-/** @import { Lease, Name } from "../mod.d.ts" */
+/** @import { LeadOptions, Lease, Name } from "../mod.d.ts" */
 /** @import { Request } from "./request.js" */
 
+/**
+ * @typedef {object} Election
+ * @property {Name} name
+ * @property {import("./call.js").Call} call
+ * @property {LeadOptions} options The first campaign checks them.
+ * @property {AbortSignal} closing Aborts at `close()`.
+ * @property {(message: string) => void} warn
+ */
+
 /** A dlock that dies again and again must not use up a core. */
-const RESTART_MS = 1000;
+const DLOCK_RESTART_MS = 1000;
 
 /**
- * Serves terms until a body ends while it leads. dlock itself retries what the store causes.
+ * Serves terms until a body ends while it leads and is not restarted. dlock itself retries what the store causes.
  * @template T
- * @param {() => Request} campaign Throws after the signal has aborted, and after `close()`.
- * @param {{name: Name, signal?: AbortSignal | null, warn: (message: string) => void}} election
- * @param {(term: Lease) => T | PromiseLike<T>} body
+ * @param {() => Request} campaign Requests one term. Throws after the signal has aborted, and after `close()`.
+ * @param {Election} election @param {(term: Lease) => T | PromiseLike<T>} body
  */
-export async function leadUntilDone(campaign, { name, signal, warn }, body) {
+export async function leadUntilDone(campaign, { name, call, options, closing, warn }, body) {
+    const restartPause = new RestartPause();
     while (true) {
+        const start = steadyNow();
         const request = campaign();
+        const { signal, restart } = options;
+        const stops = signal ? [signal, closing] : [closing];
+        const restarts = () => restart === "always" && !stops.some((stop) => stop.aborted);
+        const term = new Term(name, signal);
+        let pauseMs = 0;
         try {
             const grant = /** @type {import("./protocol.js").Held} */ (await answerTo(request, signal));
-            return await runAndRelease(leaseOf(request, grant), (lease) => serveTerm(lease, signal, body));
+            const result = await runAndRelease(leaseOf(request, grant), (lease) => term.serve(lease, body));
+            if (!term.wasAbandoned && !restarts()) return result;
+            pauseMs = restartPause.next(false, steadyNow() - start);
         } catch (error) {
             if (request.wasCutOff) {
                 warn(`dlock has ended during the campaign for ${quoted(name)}.`);
-                await new Promise((resolve) => setTimeout(resolve, RESTART_MS));
-                continue;
+                pauseMs = DLOCK_RESTART_MS;
+            } else if (error instanceof LockLostError && request.loss) {
+                // Without `request.loss`, the body has lost another lock.
+                const bodyError = errorBeside(request.loss, error);
+                if (bodyError !== undefined) warn(`After its loss, the leader of ${quoted(name)} threw ${bodyError}`);
+            } else if (term.hasBegun && restarts()) {
+                pauseMs = restartPause.next(true, steadyNow() - start);
+                warn(failureWarning(name, error, pauseMs));
+            } else {
+                throw error;
             }
-            // The body may have lost another lock.
-            if (!(error instanceof LockLostError) || !request.loss) throw error;
-            warn(lossWarning(name, request.loss, error));
         }
+        if (term.wasAbandoned) throw call.adopt(returnedAtOnce(name));
+        if (pauseMs > 0) await pause(pauseMs, stops);
     }
 }
 
 /**
- * Runs `body` with a signal that aborts on a loss, with the caller's, and at the end of the term.
- *
- * Node 18 lacks `AbortSignal.any`, and later versions keep each of its signals for as long as the caller's lives.
- * @template T
- * @param {Lease} lease @param {AbortSignal | null | undefined} signal @param {(term: Lease) => T | PromiseLike<T>} body
+ * Describes the body's own error, if it has thrown one.
+ * @param {LockLostError} loss @param {LockLostError} error What the term has thrown.
  */
-async function serveTerm(lease, signal, body) {
-    // The grant may have waited in the pipe, or behind other code.
-    lease.check();
-    signal?.throwIfAborted();
-
-    let term = lease;
-    let stopListening = () => {};
-    if (signal) {
-        const controller = new AbortController();
-        onAbort(lease.signal, () => controller.abort(lease.signal.reason));
-        stopListening = onAbort(signal, () => controller.abort(signal.reason));
-        term = { ...lease, signal: controller.signal };
-    }
-    try {
-        return await body(term);
-    } finally {
-        stopListening();
-        // A body that has returned may have left a timer or a consumer running.
-        stopWork(lease);
-    }
-}
-
-/** @param {Name} name @param {LockLostError} loss @param {LockLostError} error What the term has thrown. */
-function lossWarning(name, loss, error) {
-    const warning = `The leadership of ${quoted(name)} was lost (${loss.reason}).`;
+function errorBeside(loss, error) {
     const bodyError = error === loss ? undefined : error.cause;
     // An AbortError that the loss has caused says nothing new.
-    if (bodyError === undefined || Object(bodyError).cause === loss) return warning;
-    return `${warning} Its body then threw ${described(bodyError)}`;
+    if (bodyError === undefined || Object(bodyError).cause === loss) return undefined;
+    return described(bodyError);
+}
+
+/** @param {Name} name @param {unknown} error @param {number} pauseMs */
+function failureWarning(name, error, pauseMs) {
+    const time = pauseMs > 1000 ? `in ${Math.round(pauseMs / 1000)} s` : "at once";
+    return `The leader of ${quoted(name)} has failed; campaigning again ${time}. ${traced(error)}`;
+}
+
+/** @param {Name} name */
+function returnedAtOnce(name) {
+    return invalid(
+        `The leader of ${quoted(name)} has returned at once, without a look at its term. That ends the term, so ` +
+            "work that it has started would run on every replica. Wait until the term's signal aborts, and then " +
+            "stop the work. For a short task, use withLock.",
+    );
 }

@@ -25,6 +25,7 @@ const PROBE_TIMEOUT_MS = 5000;
  * that Deno may not run, or that is older than this client, if another will do.
  *
  * The system's dlock comes before the packaged one: its administrator upgrades it, and it knows all sources of users.
+ * Only `npm run` and its like change that, since they put the packaged one first on PATH.
  */
 export function findDlock() {
     const ownFile = findOwnFile();

@@ -13,6 +13,8 @@ export function leaseOf(request, grant) {
 
 /** Releases at the end of `withLock`. A subclass's `acquire` may have made its own lease. @param {Lease} lease */
 export function releaseSoon(lease) {
+    const request = requestOf(lease);
+    if (request) request.keepsSignal = true;
     return lease instanceof HeldLease ? lease[GET_REQUEST]().release("soon") : lease.release();
 }
 
@@ -56,7 +58,7 @@ class HeldLease {
         this.resources = grant.resources ?? [];
         this.resource = this.resources[0];
         this.check = () => request.check();
-        this.release = () => request.release();
+        this.release = () => request.stopAndRelease();
         this[Symbol.asyncDispose] = () => request.dispose();
         Object.defineProperty(this, "signal", HeldLease.#SIGNAL);
     }

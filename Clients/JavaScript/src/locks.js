@@ -1,16 +1,17 @@
 import { Call } from "./call.js";
-import { serveCommand } from "./command.js";
+import { serveCommand, simulating } from "./command.js";
+import { Connection } from "./connection.js";
 import { leadUntilDone } from "./election.js";
 import { encloses, insideLock } from "./enclosure.js";
-import { LockBusyError, LockError, LocksClosedError } from "./errors.js";
+import { LockBusyError, LockError } from "./errors.js";
+import { eventsTo, observe } from "./events.js";
 import { runIfDue } from "./job.js";
 import { leaseOf, requestOf } from "./lease.js";
-import { ACQUIRE, CONNECT, HISTORY, LEAD, PERIOD_JOB, RERUN, SLOT_JOB, STATUS } from "./operations.js";
+import { ACQUIRE, CONNECT, HISTORY, LEAD, PERIOD_JOB, RERUN, simulation, SLOT_JOB, STATUS } from "./operations.js";
 import { checkOptions, invalid, requestFields, text } from "./protocol.js";
 import { answerTo, runAndRelease } from "./scope.js";
-import { Session } from "./session.js";
 import { recordOf, statusOf } from "./status.js";
-import { GET_REQUESTS } from "./testing.js";
+import { GET_REQUESTS, ISOLATE } from "./testing.js";
 import { keepingAlive } from "./timeout.js";
 import { quoted, warningsTo } from "./warnings.js";
 
@@ -35,10 +36,9 @@ const TRY_OPTION_NAMES = ACQUIRE.options.filter((name) => name !== "timeoutMs");
  * @implements {DeclaredLocks}
  */
 export class Locks {
-    #command;
-    #isClosed = false;
-    /** @type {Session | undefined} */
-    #session;
+    /** The test kit replaces it for a while. */
+    #connection;
+    #report;
     #warn;
     /**
      * An idle session refers to this only weakly, so that a `Locks` that the program has dropped can be collected.
@@ -53,14 +53,15 @@ export class Locks {
 
     /** @param {string | URL} [url] @param {LocksOptions} options */
     constructor(url, options = {}) {
-        checkOptions(options, ["dlock", "onWarning"]);
+        checkOptions(options, ["dlock", "onEvent", "onWarning"]);
         const store = setting(url instanceof URL ? url.href : url, "The store's URL");
         const dlock = setting(options.dlock, "The option dlock");
-        const { onWarning } = options;
-        const sendsWarnings = onWarning !== undefined;
-        if (sendsWarnings && typeof onWarning !== "function") throw invalid("The option onWarning must be a function.");
+        const onEvent = callback(options.onEvent, "onEvent");
+        const onWarning = callback(options.onWarning, "onWarning");
         this.#warn = warningsTo(onWarning);
-        this.#command = serveCommand(store, { program: dlock, sendsWarnings });
+        this.#report = onEvent && eventsTo(onEvent, this.#warn);
+        const command = serveCommand(store, { program: dlock, sendsWarnings: onWarning !== undefined });
+        this.#connection = new Connection(command, this.#listener);
     }
 
     /**
@@ -165,9 +166,8 @@ export class Locks {
         await answerTo(request, options.signal);
     }
 
-    async close() {
-        this.#isClosed = true;
-        await this.#session?.close();
+    close() {
+        return this.#connection.close();
     }
 
     [Symbol.asyncDispose]() {
@@ -175,7 +175,29 @@ export class Locks {
     }
 
     [GET_REQUESTS]() {
-        return this.#session?.requests ?? [];
+        return this.#connection.requests;
+    }
+
+    /** @returns {import("./simulated-store.js").Isolation} */
+    [ISOLATE]() {
+        const original = this.#connection;
+        if (original.command.isSimulated) {
+            throw invalid("These Locks are isolated already. Close that store first, and run their tests in turn.");
+        }
+        if (original.requests.length > 0) {
+            throw invalid("These Locks have open requests on their own store. Call isolated before the work begins.");
+        }
+        const connection = new Connection(simulating(original.command), this.#listener);
+        this.#connection = connection;
+        return {
+            simulate: async (fields, name) => {
+                await this.#open(simulation(fields), new Call(name, new Error()), name, {}, connection).answer;
+            },
+            end: () => {
+                if (this.#connection === connection) this.#connection = original;
+                return connection.close();
+            },
+        };
     }
 
     /** @template T @param {Names} names @param {LockOptions | undefined} options @param {Body<T>} body */
@@ -202,16 +224,18 @@ export class Locks {
     #lead(name, options, body) {
         this.#warnOfSubclass("lead");
         const call = new Call(name, new Error());
-        const campaign = () => this.#open(LEAD, call, name, options);
-        // A campaign is the request for one term as the leader. The first one refuses options that are no object.
-        return keepingAlive(() => leadUntilDone(campaign, { name, signal: options?.signal, warn: this.#warn }, body));
+        // A campaign that has begun in a test must not go on in the real store.
+        const connection = this.#connection;
+        const campaign = () => this.#open(LEAD, call, name, options, connection);
+        const election = { name, call, options, closing: connection.closing, warn: this.#warn };
+        return keepingAlive(() => leadUntilDone(campaign, election, body));
     }
 
     /**
      * @param {Operation} operation @param {Call} call
      * @param {Names | undefined} names @param {import("./protocol.js").Options} options
      */
-    #open(operation, call, names, options) {
+    #open(operation, call, names, options, connection = this.#connection) {
         let fields;
         try {
             fields = requestFields(operation, names, options);
@@ -220,26 +244,23 @@ export class Locks {
             throw attributed(error, call);
         }
         // dlock may have died while the event loop was blocked.
-        this.#session?.refresh();
-        options.signal?.throwIfAborted();
-        return this.#liveSession(call).open(operation, call, fields, options.timeoutMs);
-    }
-
-    /** @param {Call} call */
-    #liveSession(call) {
-        if (this.#isClosed) throw call.adopt(new LocksClosedError());
-        if (this.#session?.isUsable) return this.#session;
+        connection.session?.refresh();
+        const { signal, timeoutMs } = options;
+        signal?.throwIfAborted();
+        let request;
         try {
-            this.#session = new Session(this.#command, this.#listener);
+            request = connection.liveSession().open(operation, call, fields, timeoutMs);
         } catch (error) {
             throw attributed(error, call);
         }
-        return this.#session;
+        const { kind } = operation;
+        if (this.#report && kind) observe(request, this.#report, { kind, names: names ?? [], signal });
+        return request;
     }
 
     /** A leader often starts its jobs elsewhere, so its term counts for the whole program. @param {Name} name */
     #refuseJobInOwnLock(name) {
-        const blocker = this.#session?.requests.find((each) => (each.isTerm || encloses(each)) && each.holds(name));
+        const blocker = this.#connection.requests.find((each) => (each.isTerm || encloses(each)) && each.holds(name));
         if (blocker === undefined) return;
         const holder = blocker.isTerm ? "this process leads an election" : "an enclosing body holds the lock";
         throw invalid(
@@ -269,6 +290,12 @@ function setting(value, name) {
     if (value === undefined) return undefined;
     if (value === "") throw invalid(`${name} is empty. Give it a value, or leave it out.`);
     if (text(value, name).includes("\0")) throw invalid(`${name} must not have a NUL character.`);
+    return value;
+}
+
+/** @template {Function} F @param {F | undefined} value @param {string} name */
+function callback(value, name) {
+    if (value !== undefined && typeof value !== "function") throw invalid(`The option ${name} must be a function.`);
     return value;
 }
 

@@ -6,6 +6,7 @@
  * @property {"several" | "one" | "none"} names How many names it takes.
  * @property {string[]} options
  * @property {boolean} isHold Whether it can be granted. Then it needs the client's clock.
+ * @property {import("../mod.d.ts").LockEvent["kind"]} [kind] What events call its hold.
  * @property {Record<string, unknown>} [fields] Sent with each request.
  * @property {import("./protocol.js").Outcome} [outcome] What its release says if no body has begun.
  * @property {(event: import("./protocol.js").Ended) => boolean} [isResult] Whether an end without a grant is no error.
@@ -14,6 +15,7 @@
 /** @type {Operation} */
 export const ACQUIRE = {
     op: "acquire",
+    kind: "lock",
     names: "several",
     options: ["timeoutMs", "ttlMs", "holdAtMostMs", "shared", "permits", "oneOf", "count", "pick", "label", "signal"],
     isHold: true,
@@ -22,6 +24,7 @@ export const ACQUIRE = {
 /** @type {Operation} */
 export const PERIOD_JOB = {
     op: "once",
+    kind: "job",
     names: "one",
     options: [
         "each",
@@ -47,6 +50,7 @@ export const SLOT_JOB = { ...PERIOD_JOB, isResult: (event) => event.already_done
 /** @type {Operation} */
 export const RERUN = {
     op: "once",
+    kind: "job",
     names: "one",
     options: [...PERIOD_JOB.options, "period"],
     fields: { rerun: true },
@@ -55,7 +59,13 @@ export const RERUN = {
 };
 
 /** @type {Operation} */
-export const LEAD = { op: "lead", names: "one", options: ["ttlMs", "label", "signal"], isHold: true };
+export const LEAD = {
+    op: "lead",
+    kind: "term",
+    names: "one",
+    options: ["ttlMs", "label", "restart", "signal"],
+    isHold: true,
+};
 
 /** @type {Operation} */
 export const STATUS = {
@@ -77,3 +87,8 @@ export const CONNECT = {
     isHold: false,
     isResult: (event) => event.error === undefined,
 };
+
+/** A request of the test kit. An action has a name. @param {Record<string, unknown>} fields @returns {Operation} */
+export function simulation(fields) {
+    return { ...CONNECT, op: "simulate", names: "action" in fields ? "one" : "none", options: [], fields };
+}

@@ -71,7 +71,7 @@ function flag(value, name) {
 }
 
 /** @param {unknown} value @param {string} name */
-function secondsSince1970(value, name) {
+export function secondsSince1970(value, name) {
     if (!isDate(value) || Number.isNaN(value.getTime())) throw invalid(`${name} must be a valid Date.`);
     return value.getTime() / 1000;
 }
@@ -121,7 +121,10 @@ export function checkOptions(options, known) {
     }
 }
 
-/** @typedef {{timeoutMs?: number, signal?: AbortSignal | null}} Options */
+/** @typedef {{timeoutMs?: number, signal?: AbortSignal | null, restart?: string}} Options */
+
+/** The options that dlock does not get. */
+const CLIENTS_OPTIONS = ["signal", "restart"];
 
 /**
  * The caller's part of a request, as JSON without the braces.
@@ -131,6 +134,8 @@ export function requestFields(operation, names, options) {
     checkOptions(options, operation.options);
     const signal = options.signal ?? undefined;
     if (signal !== undefined && !(signal instanceof AbortSignal)) throw invalid("signal must be an AbortSignal.");
+    const { restart = "on_loss" } = options;
+    if (restart !== "on_loss" && restart !== "always") throw invalid('restart must be "on_loss" or "always".');
     /** @type {Record<string, unknown>} */
     const fields = { ...operation.fields };
     const list = operation.names === "several" && Array.isArray(names) ? names : [names];
@@ -139,7 +144,7 @@ export function requestFields(operation, names, options) {
     if (operation.op === "once" && options.timeoutMs === Infinity) fields.no_timeout = true;
     for (const name of operation.options) {
         const value = Reflect.get(options, name);
-        if (value === undefined || name === "signal") continue;
+        if (value === undefined || CLIENTS_OPTIONS.includes(name)) continue;
         const { field, encode } = OPTIONS[name];
         fields[field] = encode(value, name);
     }

@@ -16,6 +16,7 @@ import { clearTimeout, setTimeout } from "./runtime.js";
  * @property {(deadline: () => number) => boolean} hasPassed Reads waiting renewals before it says yes.
  * @property {(when: When, outcome?: Outcome) => boolean} release Sends `release`. False if no answer can come.
  * @property {() => void} forget
+ * @property {(message: string) => void} warn
  * @property {typeof import("./timeout.js").startTimeout} startTimeout
  */
 
@@ -46,6 +47,11 @@ export class Request {
     wasCutOff = false;
     /** How the body of a job has ended so far. Other requests have none. @type {Outcome | undefined} */
     outcome;
+    /** Whether a test has made the store, or the loss. */
+    isSimulated = false;
+    /** Whether a body has returned. Its result may be a stream that still uses the signal. */
+    keepsSignal = false;
+    #wasGranted = false;
     #link;
     #call;
     #operation;
@@ -133,6 +139,7 @@ export class Request {
             case "held":
                 if (this.state !== "waiting") return;
                 this.state = "held";
+                this.#wasGranted = true;
                 this.#setDeadline(event);
                 this.#answer(event);
                 return;
@@ -193,18 +200,19 @@ export class Request {
         this.#abortIfDue();
     }
 
+    /** The release that the program asks for. It may have work that still runs. */
+    stopAndRelease() {
+        if (!this.keepsSignal) this.stopWork();
+        return this.release();
+    }
+
     /** The release of `await using`. Repeating a loss that is in flight would give the caller a SuppressedError. */
     async dispose() {
         try {
-            await this.release();
+            await this.stopAndRelease();
         } catch (error) {
             if (error !== this.loss || !this.#wasLossThrown) throw error;
         }
-    }
-
-    /** Ends the request at the program's exit. It runs no listener, since one could change the exit code. */
-    abandon() {
-        this.#end();
     }
 
     /** @param {When} when */
@@ -248,6 +256,9 @@ export class Request {
         if (this.loss) return;
         this.loss = this.#call.adopt(new LockLostError(reason, message, options));
         this.#abortIfDue();
+        // The program may catch the error, and leave no trace of it.
+        const subject = this.isTerm ? "The leadership of" : "The lock";
+        if (this.#wasGranted) this.#link.warn(`${subject} ${this.#call.quotedNames} was lost (${reason}).`);
     }
 
     /** The signal keeps its first reason. */

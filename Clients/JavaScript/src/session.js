@@ -2,7 +2,6 @@ import { Channel } from "./channel.js";
 import { Clock } from "./clock.js";
 import { cannotStart, earlyExit, refusal, tooOld, wrongProtocol } from "./command.js";
 import { DlockError, LocksClosedError } from "./errors.js";
-import { atContainerExit, keepExitListenersLast } from "./process-exit.js";
 import { VERSION } from "./protocol.js";
 import { ANSWER_MS, Request, WATCH_MS } from "./request.js";
 import { clearInterval, setInterval } from "./runtime.js";
@@ -20,6 +19,8 @@ import { warnOfZombies } from "./zombies.js";
  *
  * Closing the child's input releases all its locks. So the input stays open until the last request has ended, even
  * after `close` or a failure. A session that has failed is never used again.
+ *
+ * Nothing is released at the program's exit: work can go on after its last listener. dlock sees the real end.
  *
  * A session closes itself when its listener, which belongs to the `Locks`, is collected. Open requests prevent that.
  */
@@ -61,7 +62,6 @@ export class Session {
     /** @type {Promise<void> | undefined} */
     #disposed;
     #ignoreThreadExit;
-    #ignoreContainerExit;
 
     /** @param {import("./child.d.ts").Command} command @param {Listener} listener */
     constructor(command, listener) {
@@ -76,7 +76,6 @@ export class Session {
         this.#ignoreThreadExit = beforeThreadExit(() => {
             if (this.#requests.size === 0) this.close();
         });
-        this.#ignoreContainerExit = atContainerExit(() => this.#releaseAll());
         Session.#byListener.register(listener, this, this);
     }
 
@@ -108,12 +107,13 @@ export class Session {
             hasPassed: (deadline) => this.#hasPassed(deadline),
             release: (when, outcome) => this.#release(id, when, outcome),
             forget: () => this.#forget(id),
+            warn: (message) => this.#listener.deref()?.onWarning(message),
             startTimeout,
         };
         const request = new Request(link, call, operation);
+        request.isSimulated = this.#command.isSimulated === true;
         this.#requests.set(id, request);
         this.#pinnedListener ??= this.#listener.deref();
-        keepExitListenersLast();
         this.#ticker ??= setInterval(() => this.#tick(), WATCH_MS).unref();
         const send = () => {
             request.wasSent(timeoutMs);
@@ -148,17 +148,6 @@ export class Session {
     #beginClosing() {
         this.#isClosing = true;
         this.#closeInputIfDone();
-    }
-
-    /** Makes dlock release all locks, without the event loop. Returns a function that tells whether it is done. */
-    #releaseAll() {
-        const { requests } = this;
-        for (const request of requests) request.abandon();
-        this.#beginClosing();
-        return () => {
-            this.refresh();
-            return requests.length === 0 || this.#state !== "ready";
-        };
     }
 
     /**
@@ -203,7 +192,6 @@ export class Session {
         if (!this.#isClosing || this.#requests.size > 0 || !this.#isInputOpen) return;
         this.#isInputOpen = false;
         this.#ignoreThreadExit();
-        this.#ignoreContainerExit();
         Session.#byListener.unregister(this);
         this.#channel.closeInput();
         this.#disposed = this.#exited.then(() => this.#channel.dispose());
@@ -211,7 +199,6 @@ export class Session {
 
     #tick() {
         for (const request of this.#requests.values()) request.watch();
-        keepExitListenersLast();
         this.#reportClock();
     }
 

@@ -20,9 +20,25 @@ function print(message) {
     console.warn(`swift-distributed-locks: ${message}`);
 }
 
-/** A lock's name for a message, without line breaks. @param {import("../mod.d.ts").Name} name */
-export function quoted(name) {
-    return JSON.stringify(Buffer.from(name).toString());
+/** The reason of an exit. `onWarning` could not be awaited. @param {string} message */
+export function printFatal(message) {
+    console.error(`swift-distributed-locks: ${message}`);
+}
+
+/** The names of locks for a message, without line breaks. @param {import("../mod.d.ts").Names} names */
+export function quoted(names) {
+    return textsOf(names).map((name) => JSON.stringify(name)).join(", ");
+}
+
+/** @param {import("../mod.d.ts").Names} names */
+export function textsOf(names) {
+    return [names].flat().map((name) => Buffer.from(name).toString());
+}
+
+/** An error with its stack, if it has one. @param {unknown} error */
+export function traced(error) {
+    const { stack } = Object(error);
+    return typeof stack === "string" ? stack : described(error);
 }
 
 /** A program can throw anything, also a value without `toString`. @param {unknown} error */

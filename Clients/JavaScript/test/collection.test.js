@@ -65,7 +65,7 @@ storeTest("a dropped Locks keeps its lease, its wait and its campaign", async (s
         const lease = await create().acquire("a");
         await create().acquire("forgotten");
         const wait = create().withLock("a", () => "waited");
-        const campaign = create().lead("a", () => "led");
+        const campaign = create().lead("a", ({ check: _ }) => "led");
         await collect();
         lease.check();
         console.log(await locks.tryAcquire("a"), await locks.tryAcquire("forgotten"));

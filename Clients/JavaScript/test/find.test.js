@@ -2,7 +2,8 @@
 // Which dlock a project runs, if the option `dlock` names none.
 
 import assert from "node:assert/strict";
-import { cpSync, mkdirSync, readFileSync, realpathSync, renameSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { chmodSync, cpSync, mkdirSync, readFileSync, realpathSync, renameSync, rmSync } from "node:fs";
+import { symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import process from "node:process";
 import { fileURLToPath } from "node:url";
@@ -91,6 +92,16 @@ storeTest("an older dlock on PATH is skipped, and refused if there is no other",
     assert.equal(await project.choice(["dlock", PACKAGED]), PACKAGED);
     rmSync(join(project.folder, "node_modules", PLATFORM), { recursive: true });
     assert.match(await project.choice(["dlock"]), /^The dlock on PATH is too old: it has version 0\.7\.0/);
+});
+
+storeTest("a dlock without its execute bit is skipped, or the error names chmod", async (store) => {
+    const project = new Project(store);
+    project.addDlock(BESIDE);
+    for (const name of [BESIDE, PACKAGED]) chmodSync(join(project.folder, name), 0o600);
+    const choice = () => project.choice(["dlock", BESIDE, PACKAGED], { flags: ["--allow-read"] });
+    assert.match(await choice(), /chmod \+x/);
+    project.addDlock(ON_PATH);
+    assert.equal(await choice(), ON_PATH);
 });
 
 storeTest("the packaged dlock is found through links, also in a workspace", async (store) => {

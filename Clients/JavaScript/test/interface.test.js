@@ -56,14 +56,14 @@ storeTest("the options may be undefined, and a plain lease has no resources", as
     const locks = store.client();
     const { token, tokens, resource, resources } = await locks.withLock("a", undefined, (lease) => lease);
     assert.deepEqual([tokens, resource, resources], [[token], undefined, []]);
-    assert.equal(await locks.lead("a", undefined, () => "led"), "led");
+    assert.equal(await locks.lead("a", undefined, ({ signal }) => signal.aborted), false);
 });
 
 storeTest("each request accepts its options", async (store) => {
     const locks = store.client();
     const times = { ttlMs: HOUR_MS, holdAtMostMs: HOUR_MS };
     await locks.connect({ timeoutMs: HOUR_MS, signal: null });
-    await locks.lead("a", { ttlMs: HOUR_MS, signal: null }, () => {});
+    await locks.lead("a", { ttlMs: HOUR_MS, restart: "on_loss", signal: null }, (term) => term.check());
     const pool = { ...times, oneOf: ["x"], pick: "random" };
     assert.equal(await locks.withLock("pool", pool, (lease) => lease.resource), "x");
     const job = { ...times, slot: "v1", guarantee: "at_most_once" };

@@ -16,8 +16,9 @@ function never() {
 storeTest("a body that ends while it leads settles lead, and the next candidate follows", async (store) => {
     const locks = store.warnedClient();
     let follower;
-    const first = await locks.lead("boss", { label: "10.0.0.1" }, async ({ token }) => {
-        follower = store.client().lead("boss", { label: "standby" }, (term) => term.token);
+    const first = await locks.lead("boss", { label: "10.0.0.1" }, async ({ token, check }) => {
+        check();
+        follower = store.client().lead("boss", { label: "standby" }, ({ token, check: _ }) => token);
         await store.untilStatusShows("boss", "standby");
         const { holders } = await locks.status("boss");
         assert.deepEqual(holders.map((holder) => [holder.label, holder.token]), [["10.0.0.1", token]]);
@@ -64,7 +65,7 @@ storeTest("a leader whose dlock is killed leads again with a new one", async (st
 storeTest("a standby whose dlock is killed campaigns again with a new one", async (store) => {
     const { locks, pid } = store.watchedClient();
     const lease = await store.client().acquire("boss");
-    const standby = locks.lead("boss", { label: "standby" }, () => "led");
+    const standby = locks.lead("boss", { label: "standby" }, ({ check: _ }) => "led");
     await store.untilStatusShows("boss", "standby");
     process.kill(pid(), "SIGKILL");
     await Promise.race([standby, until(() => store.warnings.length > 0)]);
@@ -73,7 +74,7 @@ storeTest("a standby whose dlock is killed campaigns again with a new one", asyn
     assert.deepEqual(store.warnings, [`dlock has ended during the campaign for "boss".`]);
 });
 
-storeTest("the warning of a loss has the body's own error, but not the abort", async (store) => {
+storeTest("after a loss, the body's own error is warned of, but not the abort", async (store) => {
     const locks = store.warnedClient();
     const endings = [
         (signal) => signal.throwIfAborted(),
@@ -86,8 +87,8 @@ storeTest("the warning of a loss has the body's own error, but not the abort", a
         simulateLoss(locks, "boss");
         return endings.shift()(signal);
     });
-    const threw = `${LOST} Its body then threw`;
-    assert.deepEqual(store.warnings, [LOST, LOST, `${threw} RangeError: own`, `${threw} an object`]);
+    const threw = `After its loss, the leader of "boss" threw`;
+    assert.deepEqual(store.warnings, [LOST, LOST, LOST, `${threw} RangeError: own`, LOST, `${threw} an object`]);
 });
 
 storeTest("many terms leave no listener on the caller's signal", async (store) => {

@@ -35,7 +35,7 @@ storeTest("a lock excludes others until its release", async (store) => {
     const next = locks.withLock("a", { timeoutMs: 2 ** 33, holdAtMostMs: 2 ** 33 }, (lease) => lease.token);
     await Promise.all([release(), release()]);
     assert.throws(check, api.LockReleasedError);
-    assert.equal(signal.aborted, false);
+    assert.ok(signal.reason instanceof api.LockReleasedError);
     assert.ok(await next > token);
 });
 

@@ -2,8 +2,9 @@
 // A job inside its own lock fails. One that only runs beside that lock waits.
 
 import assert from "node:assert/strict";
+import process from "node:process";
 import { setImmediate as nextTurn } from "node:timers/promises";
-import { DLOCK, storeTest, until } from "./support.js";
+import { DLOCK, IS_DENO, storeTest, until } from "./support.js";
 
 const SLOT = { slot: "v1" };
 const ENCLOSED = { kind: "invalid", lockName: "a", message: /"a" cannot run, since an enclosing body/ };
@@ -14,6 +15,17 @@ storeTest("a job fails at the start of a withLock of its name, but not of anothe
     await assert.rejects(locks.withLock("a", () => locks.rerun("a", SLOT, assert.fail)), ENCLOSED);
     assert.equal(await locks.withLock("b", () => locks.rerun("a", SLOT, () => "ran")), "ran");
     await assert.rejects(locks.withLock("a", { oneOf: ["x"] }, () => locks.once("a", SLOT, assert.fail)), ENCLOSED);
+});
+
+storeTest("a job fails after an await in a withLock of its name; in older Node only after some job", async (store) => {
+    const isFollowedAtOnce = IS_DENO || parseInt(process.versions.node) >= 24;
+    const source = `
+        if (${!isFollowedAtOnce}) await locks.once("b", { slot: "v1" }, () => {});
+        await locks.withLock("a", async () => {
+            await locks.status("a");
+            await locks.once("a", { slot: "v1", timeoutMs: 0 }, () => {}).catch((error) => console.log(error.kind));
+        });`;
+    assert.equal(await store.program(source), "invalid\n");
 });
 
 storeTest("a job fails anywhere inside a job of its name, but not on another store", async (store) => {

@@ -25,6 +25,7 @@ class SilentLink {
     hasPassed = (deadline) => this.time >= deadline();
     refresh() {}
     forget() {}
+    warn() {}
 
     release() {
         this.releases += 1;

@@ -63,14 +63,30 @@ storeTest("the end of a term aborts its signal before the release, and keeps the
     assert.deepEqual(store.warnings, []);
 });
 
-storeTest("a plain return, release() and a disposal leave the signal alone", async (store) => {
-    const locks = store.client();
-    const { withLock, once } = formsOf(locks);
+storeTest("a plain return leaves the signal alone", async (store) => {
+    const { withLock, once } = formsOf(store.client());
     for (const form of [withLock, once]) assert.equal((await form(({ signal }) => signal)).aborted, false);
+});
+
+storeTest("release() and a disposal abort the signal before the release", async (store) => {
+    const locks = store.client();
     for (const method of ["release", Symbol.asyncDispose]) {
         const lease = await locks.acquire("a");
+        const seen = recordAbort(store, lease.signal);
         await lease[method]();
-        assert.equal(lease.signal.aborted, false);
+        assert.deepEqual(seen, ["LockReleasedError", true]);
+    }
+});
+
+storeTest("release() inside a body aborts its signal, and is no loss", async (store) => {
+    const { withLock, lead, leadWithSignal } = formsOf(store.client());
+    for (const form of [withLock, lead, leadWithSignal]) {
+        const seen = await form(async ({ signal, release }) => {
+            const record = recordAbort(store, signal);
+            await release();
+            return [...record];
+        });
+        assert.deepEqual(seen, ["LockReleasedError", true]);
     }
 });
 
@@ -89,6 +105,12 @@ storeTest("a subclass's copy of a lease is aborted too, which is no loss", async
     });
     await assert.rejects(work, RangeError).finally(() => locks.close());
     assert.deepEqual(seen, ["LockReleasedError", true]);
+});
+
+storeTest("a plain return leaves the signal of a subclass's copy alone", async (store) => {
+    const locks = new CopyingLocks(store.url, { dlock: DLOCK });
+    const signal = await locks.withLock("a", (lease) => lease.signal).finally(() => locks.close());
+    assert.equal(signal.aborted, false);
 });
 
 storeTest("a loss that the release reveals still outranks the body's error", async (store) => {

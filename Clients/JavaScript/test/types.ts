@@ -24,6 +24,7 @@ const signal = AbortSignal.abort();
 [{ each: "hour" }, { each: "day", zone: "UTC" }, { each: "week" }, { each: "month" }] satisfies api.CalendarOptions[];
 [{ perMs: 1 }, { perMs: 1, start: new Date(), label: "a" }] satisfies api.FixedPeriodOptions[];
 [{}, { ttlMs: 1, label: "a", signal }, { signal: null }] satisfies api.LeadOptions[];
+[{ restart: "always" }, { restart: "on_loss" }] satisfies api.LeadOptions[];
 [{}, { signal }] satisfies api.StatusOptions[];
 [{}, { timeoutMs: 1, signal }] satisfies api.ConnectOptions[];
 [{}, { dlock: "path", onWarning: (message) => message satisfies string }] satisfies api.LocksOptions[];
@@ -66,6 +67,22 @@ export function otherRequests(locks: api.Locks, name: api.Name) {
     [locks.history(name), locks.history(name, { signal })] satisfies Promise<api.HoldRecord[]>[];
     [locks.connect(), locks.connect({ signal }), locks.close()] satisfies Promise<void>[];
     api.simulateLoss(locks, name) satisfies void;
+}
+
+export async function kitMembers(locks: api.Locks, name: api.Name) {
+    api.isolated(locks) satisfies Promise<AsyncDisposable>;
+    const store: api.SimulatedStore = await api.isolated(locks, { now: new Date() });
+    store.advance({ days: 1, hours: 1, minutes: 1, seconds: 1 }) satisfies Promise<void>;
+    [store.busy(name), store.free(name), store.lose(name), store.close()] satisfies Promise<void>[];
+}
+
+export function eventMembers(event: api.LockEvent) {
+    ({ onEvent: eventMembers }) satisfies api.LocksOptions;
+    [event.kind, event.name, ...event.names, event.stage, event.outcome] satisfies string[];
+    event.waitMs satisfies number;
+    event.holdMs satisfies number | undefined;
+    event.token satisfies bigint | undefined;
+    event.reason satisfies string | undefined;
 }
 
 export function leaseMembers(lease: Lease, run: api.PeriodRun) {

@@ -1,8 +1,8 @@
 // @ts-nocheck: tests pass wrong types on purpose.
 
 import assert from "node:assert/strict";
-import { Locks } from "../mod.js";
-import { DLOCK, HELD, sayHello, storeTest } from "./support.js";
+import { Locks, simulateLoss } from "../mod.js";
+import { aborted, DLOCK, HELD, sayHello, storeTest } from "./support.js";
 
 const WARNING = { event: "warning", message: "slow store" };
 
@@ -61,6 +61,26 @@ storeTest("a wait for an enclosing dlock is warned of", async (store) => {
     assert.match(await warningsDuring(store, wait, { underLock: "a" }), /^an enclosing dlock holds "a"/);
 });
 
+storeTest("a loss is warned of once, before its release", async (store) => {
+    const locks = store.warnedClient();
+    const forced = await locks.acquire("a");
+    const simulated = await locks.acquire(["b", new TextEncoder().encode("c\n")]);
+    assert.equal(store.dlockSync("release", "--force", "a"), 0);
+    const keepAlive = setInterval(() => {}, 1000);
+    await aborted(forced.signal).finally(() => clearInterval(keepAlive));
+    simulateLoss(locks, "b");
+    const expected = [`The lock "a" was lost (revoked).`, `The lock "b", "c\\n" was lost (revoked).`];
+    assert.deepEqual(store.warnings, expected);
+    await Promise.allSettled([forced.release(), simulated.release()]);
+    assert.deepEqual(store.warnings, expected);
+});
+
+storeTest("a wait that dlock's end cuts off is no loss", async (store) => {
+    const dlock = store.script(`${sayHello()}; read -r request`);
+    await assert.rejects(store.warnedClient(dlock).acquire("a"), { name: "DlockError" });
+    assert.deepEqual(store.warnings, []);
+});
+
 storeTest("an onWarning that is no function is refused", (store) => {
     assert.throws(() => new Locks(store.url, { onWarning: "log" }), { kind: "invalid", message: /onWarning/ });
 });
@@ -80,7 +100,7 @@ storeTest("a subclass that changes names only in acquire is warned, once for eac
     try {
         assert.equal((await locks.status("a")).name, "tenant/a");
         for (const slot of ["v1", "v2"]) await locks.once("a", { slot }, () => {});
-        await locks.lead("a", () => {});
+        await locks.lead("a", (term) => term.check());
         await locks.rerun("b", { slot: "v1" }, () => {});
         await locks.history("b");
     } finally {
