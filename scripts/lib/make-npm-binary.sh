@@ -16,7 +16,7 @@ install -m 644 "$copyright" "$work/bin/copyright"
 install -m 644 LICENSE "$work/"
 cd "$work"
 
-# There is no field `bin`: `npm run` would put it on PATH, before the system's dlock.
+# `bin` names dlock itself: a script in between would not pass on each signal and descriptor.
 # With `preferUnplugged`, Yarn unpacks the package, so that dlock can be executed.
 cat >package.json <<END_OF_MANIFEST
 {
@@ -26,6 +26,7 @@ cat >package.json <<END_OF_MANIFEST
   "license": "Apache-2.0 AND LGPL-2.1-or-later",
   "os": ["linux"],
   "cpu": ["$processor"],
+  "bin": { "dlock": "bin/dlock" },
   "files": ["bin"],
   "preferUnplugged": true
 }

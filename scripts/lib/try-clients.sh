@@ -62,6 +62,8 @@ expect 1 Install without_dlock "$node" classic.js "$store"
 
 "${npm[@]}" "$packages"/*.tgz >/dev/null
 packaged=$(echo node_modules/swift-distributed-locks-linux-*/bin/dlock)
+# npm brings the command.
+expect 0 'ran under the lock' without_dlock node_modules/.bin/dlock run --store "$store" a -- /bin/echo ran under the lock
 # npm brings dlock for Node.
 expect 0 'Released the lock' without_dlock "$node" classic.js "$store"
 # npm brings dlock for require.
