@@ -34,9 +34,12 @@ class ContainerExitTest(JavaScriptTest):
             program = self.start(*self.container, self.program("node"), "exits.mjs", name, form, "slow write")
             self.expect(select.select([reader], [], [], WAIT)[0], "The write has not begun.")
             program.send_line()
-            self.wait_for_lines(program, "writing")
+            self.wait_for_lines(program, "last step")
             self.expect_held(name)
-            self.assertEqual(program.output(), "exit under the lock\nwriting under the lock\n")
+
+    def test_the_listeners_of_node_run_under_the_lock(self):
+        program = self.run_to_end(*self.container, self.program("node"), "exits.mjs", self.name("node"), "acquire", "at once")
+        self.assertEqual(program.output().splitlines(), ["exit under the lock", "last step under the lock"])
 
     def test_the_listeners_of_deno_run_under_the_lock(self):
         deno = [self.program(".venv/bin/deno"), "run", "--no-prompt", "--allow-run=dlock"]

@@ -14,17 +14,21 @@ function exitUnder(lease) {
     }
     lease.signal.addEventListener("abort", () => writeSync(1, "aborted\n"));
     process.on("exit", () => report("exit"));
-    if ("Deno" in globalThis) addEventListener("unload", () => report("unload"));
-    if (ending !== "slow write") process.exit(0);
+    if ("Deno" in globalThis) {
+        addEventListener("unload", () => report("unload"));
+    } else {
+        // Node calls this after all listeners, and then lets a running file operation finish.
+        const { reallyExit } = process;
+        process.reallyExit = (code) => {
+            report("last step");
+            reallyExit(code);
+        };
+    }
+    if (ending === "at once") process.exit(0);
 
-    // Node calls this after all listeners, and then lets a running file operation finish.
-    const { reallyExit } = process;
-    process.reallyExit = (code) => {
-        report("writing");
-        reallyExit(code);
-    };
     process.stdin.once("data", () => process.exit(0));
-    return writeFile(`${name}.fifo`, new Uint8Array(2 ** 21));
+    // More than a FIFO takes, and little enough that Node 26 does not list the write as an active resource.
+    return writeFile(`${name}.fifo`, new Uint8Array(2 ** 18));
 }
 
 // Longer than any wait of a test, so that the lease cannot expire.

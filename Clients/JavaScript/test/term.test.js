@@ -2,8 +2,9 @@
 // A leader that never looks at its term cannot lead beside another.
 
 import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
 import { setTimeout as pause } from "node:timers/promises";
-import { DLOCK, IS_DENO, MODULE, storeTest } from "./support.js";
+import { DLOCK, IS_DENO, MODULE, storeTest, until } from "./support.js";
 
 storeTest("a leader that returns at once without a look is refused, and no restart catches that", async (store) => {
     const locks = store.client();
@@ -27,6 +28,7 @@ storeTest("a leader may return after a look, a while, its release or its stop", 
 });
 
 storeTest("only a leader that still runs after a real loss, and has never looked, ends its process", async (store) => {
+    const dlock = store.script(`"${DLOCK}" "$@"; echo "$1" >>"$0.ended"`);
     // All others have their loss or stop first, so their time is up before that of the last.
     const source = `
         const { isolated, simulateLoss } = await import("${MODULE}");
@@ -42,8 +44,8 @@ storeTest("only a leader that still runs after a real loss, and has never looked
         async function revoke(name) {
             const warning = new Promise((resolve) => console.warn = resolve);
             const args = ["release", "--store", "${store.url}", "--force", name];
-            if ("Deno" in globalThis) new Deno.Command("${DLOCK}", { args }).outputSync();
-            else (await import("node:child_process")).spawnSync("${DLOCK}", args);
+            if ("Deno" in globalThis) new Deno.Command("${dlock}", { args }).outputSync();
+            else (await import("node:child_process")).spawnSync("${dlock}", args);
             await warning;
         }
 
@@ -63,7 +65,7 @@ storeTest("only a leader that still runs after a real loss, and has never looked
         shutdown.abort();
         await begin(locks, "simulated", () => forever);
         simulateLoss(locks, "simulated");
-        const tested = new Locks("${store.url}", { dlock: "${DLOCK}" });
+        const tested = new Locks("${store.url}", { dlock: "${dlock}" });
         const kit = await isolated(tested);
         await begin(tested, "in the kit", () => forever);
         await kit.lose("in the kit");
@@ -71,5 +73,7 @@ storeTest("only a leader that still runs after a real loss, and has never looked
         await begin(locks, "blind", ({ token }) => forever);
         await revoke("blind");`;
     const message = /ended with 80: swift-distributed-locks: The leader of "blind" still runs 5 s after its loss.*\n$/;
-    await assert.rejects(store.program(source, DLOCK, { flags: IS_DENO ? ["--allow-read"] : [] }), { message });
+    await assert.rejects(store.program(source, dlock, { flags: IS_DENO ? ["--allow-read"] : [] }), { message });
+    // The folder cannot be removed while dlock still releases.
+    await until(() => readFileSync(`${dlock}.ended`, "utf8").match(/serve/g)?.length === 2);
 });
