@@ -6,24 +6,28 @@ import process from "node:process";
 import { Locks } from "swift-distributed-locks";
 
 const [name, form, ending] = process.argv.slice(2);
+let held;
+
+function report(step) {
+    held.check();
+    writeSync(1, `${step} under the lock\n`);
+}
+
+process.on("exit", () => report("exit"));
+if ("Deno" in globalThis) {
+    addEventListener("unload", () => report("unload"));
+} else {
+    // Node calls this after all listeners, and then lets a running file operation finish.
+    const { reallyExit } = process;
+    process.reallyExit = (code) => {
+        report("last step");
+        reallyExit(code);
+    };
+}
 
 function exitUnder(lease) {
-    function report(step) {
-        lease.check();
-        writeSync(1, `${step} under the lock\n`);
-    }
+    held = lease;
     lease.signal.addEventListener("abort", () => writeSync(1, "aborted\n"));
-    process.on("exit", () => report("exit"));
-    if ("Deno" in globalThis) {
-        addEventListener("unload", () => report("unload"));
-    } else {
-        // Node calls this after all listeners, and then lets a running file operation finish.
-        const { reallyExit } = process;
-        process.reallyExit = (code) => {
-            report("last step");
-            reallyExit(code);
-        };
-    }
     if (ending === "at once") process.exit(0);
 
     process.stdin.once("data", () => process.exit(0));
