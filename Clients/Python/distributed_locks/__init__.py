@@ -15,6 +15,7 @@ from ._errors import (
     RunNotRecordedError,
     StoreError,
 )
+from ._events import LockEvent
 from ._lease import Lease, PeriodRun, Run
 from ._locks import Locks
 from ._once import OnceScope
@@ -32,6 +33,7 @@ __all__ = [
     "Lease",
     "LockBusyError",
     "LockError",
+    "LockEvent",
     "LockLostError",
     "LockReleasedError",
     "LockScope",

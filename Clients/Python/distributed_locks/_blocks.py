@@ -1,16 +1,20 @@
 """Records which code runs inside a lock, and refuses a request that only its own caller could let through.
 
 A block is a `with` statement, a decorated call or a leader's term. A lease from `acquire` is none: any thread may release it.
+For the same reason, a block in an `ExitStack` makes no wait certain to fail.
 """
 
 from __future__ import annotations
 
-import asyncio
+import inspect
+import sys
 import threading
 import weakref
 from collections.abc import Iterable
-from contextvars import ContextVar
+from contextvars import Context, ContextVar
+from types import FrameType
 
+from ._asyncio import asyncio, running_loop
 from ._child import Child
 from ._errors import InvalidRequestError
 from ._operations import JobRequest, TermRequest
@@ -18,16 +22,19 @@ from ._request import Request
 from ._warnings import warn_of_block_around_loop
 
 _MAX_BLOCKS = 64  # Only the innermost ones count, so that a request's cost is bounded.
+_ENTER_METHODS = ("__enter__", "__aenter__")
+_STACK_METHODS = ("enter_context", "enter_async_context")
+_GENERATOR_FLAGS = inspect.CO_GENERATOR | inspect.CO_ASYNC_GENERATOR
 
 
 class _Block:
     __slots__ = ("child", "request", "task", "thread")
 
-    def __init__(self, child: Child, request: Request) -> None:
+    def __init__(self, child: Child, request: Request, *, can_move: bool) -> None:
         self.child = child
         self.request = request
-        self.thread = threading.get_ident()  # Under gevent and eventlet, the greenlet.
-        task = _current_task()
+        self.thread = None if can_move else threading.get_ident()  # Under gevent and eventlet, the greenlet.
+        task = None if can_move else _current_task()
         self.task = None if task is None else weakref.ref(task)
 
 
@@ -37,9 +44,24 @@ _blocks: ContextVar[tuple[_Block, ...]] = ContextVar("distributed_locks.blocks",
 
 def enter_block(child: Child, request: Request) -> None:
     """The block counts until its release."""
-    block = _Block(child, request)
+    block = _Block(child, request, can_move=_is_entered_by_call(sys._getframe(1)))
     request.block_task = block.task
     _blocks.set((*_held_blocks()[1 - _MAX_BLOCKS :], block))
+
+
+def _is_entered_by_call(frame: FrameType | None) -> bool:
+    """Whether no `with` statement ties the block to its caller. It looks through the context managers in between."""
+    while frame is not None:
+        code = frame.f_code
+        if code.co_name not in _ENTER_METHODS and not code.co_flags & _GENERATOR_FLAGS:
+            return code.co_name in _STACK_METHODS or "__enter__" in code.co_names or "__aenter__" in code.co_names
+        frame = frame.f_back
+    return False
+
+
+def is_inside(request: Request, context: Context) -> bool:
+    """Whether `context` was copied inside the block of `request`."""
+    return any(block.request is request for block in context.get(_blocks, ()))
 
 
 def refuse_own_lock(child: Child, request: Request, *, blocks_thread: bool) -> None:
@@ -74,7 +96,7 @@ def _refuse_wait_of_thread(child: Child, request: Request, blocks: list[_Block])
     enclosing = {block.request for block in blocks}
     if enclosing and _must_wait(request, enclosing):
         raise _own_block_error(request)
-    loop = asyncio._get_running_loop()
+    loop = running_loop()
     if loop is None:
         return
     frozen = {held for held in child.held_requests() if _needs_loop(held, loop)}
@@ -139,5 +161,5 @@ def _is_exclusive(request: Request) -> bool:
 
 
 def _current_task() -> asyncio.Task[object] | None:
-    loop = asyncio._get_running_loop()
+    loop = running_loop()
     return None if loop is None else asyncio.current_task(loop)

@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-import asyncio
 import sys
 from collections.abc import Iterator
 from contextlib import contextmanager
 from functools import partial
 
+from ._asyncio import asyncio, running_loop
 from ._log import warn
 from ._request import Request
 from ._tasks import call_in_loop
@@ -63,7 +63,7 @@ class LeaderCanceller:
     @contextmanager
     def watching(self) -> Iterator[None]:
         """Surrounds a wait for the loss, in any task."""
-        if asyncio._get_running_loop() is not self.loop or asyncio.current_task() is not self._task:
+        if running_loop() is not self.loop or asyncio.current_task() is not self._task:
             yield
             return
         self._is_watching = True

@@ -6,13 +6,15 @@ only marks its request as abandoned, and leaves the release to the background th
 
 from __future__ import annotations
 
-import asyncio
 import math
 from collections.abc import Callable
 from functools import partial
 
+from ._arguments import EarlierCalls
+from ._asyncio import asyncio
 from ._connection import RECHECK_SECONDS, Connection, clock
 from ._errors import DlockError, InvalidRequestError, LockError, LockLostError, LockReleasedError
+from ._events import EventCallback
 from ._green import current_scheduler
 from ._monitor import MonitorThread
 from ._program import Program
@@ -33,9 +35,10 @@ class Child:
 
     _monitor_class: type[MonitorThread] = MonitorThread
 
-    def __init__(self, program: Program) -> None:
-        self._store = program.current_store()
-        self._connection = Connection(program)
+    def __init__(self, program: Program, on_event: EventCallback | None) -> None:
+        self.store = program.current_store()
+        self.earlier_calls = EarlierCalls()
+        self._connection = Connection(program, on_event)
         self._threads = WaitingThreads(self._connection)
         self._tasks = WaitingTasks(self._connection)
         self._monitor = self._monitor_class(self._connection, on_close=self._threads.close_empty_lines)
@@ -55,7 +58,7 @@ class Child:
 
     def has_store_of(self, other: Child) -> bool:
         """Whether both use the same store. False in a fork: the parent can leave a block although this process never does."""
-        return not self._connection.is_inherited() and self._store == other._store
+        return not self._connection.is_inherited() and self.store == other.store
 
     def held_requests(self) -> list[Request]:
         return [request for request in self._connection.requests.copy().values() if request.held]
@@ -192,6 +195,7 @@ class Child:
             return False
         held = [request for request in self.held_requests() if name in request.name_bytes]
         for request in held:
+            request.is_loss_simulated = True
             self.change(partial(request.apply, {"event": "lost", "reason": "revoked", "message": message}))
         return bool(held)
 
@@ -262,7 +266,7 @@ class Child:
     def _fail_waits(self) -> bool:
         """Returns whether no lease is in use."""
         self._connection.handle_close()
-        return not any(request.in_use for request in self._connection.requests.values())
+        return not any(request.in_use or request.is_outlasted for request in self._connection.requests.values())
 
     def join(self) -> None:
         self._monitor.join()

@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 import sys
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
 from typing import TypeVar
 
 from ._blocks import refuse_own_lock
 from ._child import CANNOT_ACQUIRE, Child
 from ._errors import DlockError, InvalidRequestError, LockError, LocksClosedError, NotSentError, cannot_open
+from ._events import EventCallback
 from ._process import current_process, in_uwsgi_master
 from ._program import Program
 from ._request import Request
@@ -27,13 +29,15 @@ class Client:
 
     _child: Child | None = None
 
-    def __init__(self, program: Program) -> None:
+    def __init__(self, program: Program, on_event: EventCallback | None) -> None:
         self._program = program
+        self._on_event = on_event
         self._closed = False
 
     def __getstate__(self) -> dict[str, object]:
-        """A copy, as multiprocessing makes one, starts its own child."""
-        return {**self.__dict__, "_child": None}
+        """A copy, as multiprocessing makes one, starts its own child on the same store."""
+        store = self._program.current_store() if self._child is None else self._child.store
+        return {**self.__dict__, "_child": None, "_program": self._program.for_copy(store)}
 
     def __del__(self) -> None:
         if self._child is not None:
@@ -70,6 +74,26 @@ class Client:
             raise
         return child
 
+    @contextmanager
+    def _using(self, program: Program) -> Iterator[Program]:
+        """Sends the requests of the block to a child of `program`. The former child keeps its leases and waits."""
+        with current_process().opening:
+            former = (self._program, self._child, self._closed)
+            self._program, self._child, self._closed = program, None, False
+        try:
+            yield program
+        finally:
+            try:
+                self._close()
+            finally:
+                with current_process().opening:
+                    self._program, self._child, self._closed = former
+
+    def _close(self) -> None:
+        child = self._mark_closed()
+        if child is not None and child.close():
+            child.join()
+
     def _mark_closed(self) -> Child | None:
         with current_process().opening:
             self._closed = True
@@ -92,7 +116,9 @@ class Client:
                 raise _start_failure(error) from error
 
     def _start_child(self) -> Child:
-        child = MasterChild(self._program) if in_uwsgi_master() else Child(self._program)
+        self._program.check_process()
+        child_class = MasterChild if in_uwsgi_master() else Child
+        child = child_class(self._program, self._on_event)
         try:
             child.start()
             self._child = child

@@ -23,6 +23,7 @@ from typing import Any, TypeVar
 from ._channel import Channel
 from ._descriptor import DescriptorLost
 from ._errors import DlockError, LockError, LocksClosedError, NotSentError
+from ._events import EventCallback, Reporter
 from ._green import native_mutex
 from ._log import current_log
 from ._process import current_process
@@ -52,7 +53,7 @@ class Connection:
     # eventlet's patch replaces each mutex that it finds in a `__dict__`.
     __slots__ = ("__dict__", "mutex")
 
-    def __init__(self, program: Program) -> None:
+    def __init__(self, program: Program, on_event: EventCallback | None = None) -> None:
         self.program = program
         # A function: whether the caller runs in a fork of the process that has made this connection.
         self.is_inherited = current_process().is_parent
@@ -61,6 +62,7 @@ class Connection:
         self.channel = Channel()
         self.requests: dict[int, Request] = {}
         self.log = current_log()
+        self._reporter = None if on_event is None else Reporter(on_event, clock)
         self.received_hello = False
         self.ready = False  # The monitor thread has sent the requests that waited for the child's `hello`.
         self.closing = False
@@ -86,9 +88,16 @@ class Connection:
             if self.mutex._is_owned():  # In Python 3.9 and 3.14, a signal can strike between `with` and its block.
                 self.mutex.release()
             raise
+        if self.log.needs_delivery or self._reporter is not None:
+            self.deliver()
+        return result
+
+    def deliver(self) -> None:
+        """Passes messages and events on to the program. The caller holds no mutex."""
         if self.log.needs_delivery:
             self.log.deliver_soon()
-        return result
+        if self._reporter is not None and self._reporter.events.needs_delivery:
+            self._reporter.events.deliver_soon()
 
     def wake_monitor(self) -> None:
         if not self.is_inherited():
@@ -105,6 +114,8 @@ class Connection:
             request.fail(DlockError("dlock does not read its requests. See whether its process is stopped."))
         else:
             self.requests[request.id] = request
+            if self._reporter is not None:
+                self._reporter.begin(request)
             self._queue(request.first_line(clock()))
 
     def send_request(self, request: Request) -> None:
@@ -118,6 +129,8 @@ class Connection:
             if not self.channel.flush():
                 self.wake_monitor()
         except DescriptorLost:
+            if self._reporter is not None:
+                self._reporter.discard(request)
             self._forget(request)
             self._lose_input()
             raise NotSentError(_CHANNEL_FAILURE) from None
@@ -129,7 +142,7 @@ class Connection:
             self._send(request.first_line(clock()))
 
     def release(self, request: Request) -> None:
-        if clock() >= request.deadline:
+        if clock() >= request.deadline or request.abandoned_calls:
             self.verify(request)  # The answer to the release reports all other losses.
         if request.begin_release():
             self._queue(request.release_line())
@@ -137,9 +150,10 @@ class Connection:
             self.withdraw(request)
 
     def withdraw(self, request: Request) -> None:
-        """Ends a request in any state, and ignores the answer."""
+        """Ends a request in any state, and ignores the answer. If a thread outlasts it, a later call releases the locks."""
         request.end()
-        self._close_request(request)
+        if not request.is_outlasted:
+            self._close_request(request)
 
     def withdraw_unneeded(self) -> None:
         for request in list(self.requests.values()):
@@ -261,6 +275,8 @@ class Connection:
         if request is None:
             return
         request.apply(event)
+        if self._reporter is not None:
+            self._reporter.hold(request)
         if kind == "ended":
             self._forget(request)
         elif kind == "released" and request.error is not None and not request.stays_open_after_loss:
@@ -318,6 +334,8 @@ class Connection:
             self._forget(request)
 
     def _forget(self, request: Request) -> None:
+        if self._reporter is not None:
+            self._reporter.end(request)
         self.requests.pop(request.id, None)
         if self.closing or self.failure is not None:
             self.wake_monitor()

@@ -1,8 +1,9 @@
 """Releases all locks at a normal exit, but only after the last code that could still work under them.
 
 The child process that holds the locks, `dlock serve`, also releases them when this process has ended. But in a container,
-the kernel kills the child at that moment. So the release runs in two finalizers: the first follows all exit handlers, and
-installs the second, which follows the teardown of the modules.
+the kernel kills the child at that moment. So two finalizers close its input: the first follows all exit handlers, and
+installs the second, which follows the teardown of the modules. In a container, dlock then has the store release a second
+later, when this program's subprocesses have been killed too.
 """
 
 from __future__ import annotations
@@ -14,7 +15,9 @@ import time
 from types import FrameType
 
 from ._channel import Channel
+from ._events import current_events
 from ._green import native_sleep, native_waitpid
+from ._log import current_log
 from ._monitor import MonitorThread, running_monitors
 
 _WAIT_SECONDS = 6.0  # dlock gives the store 5 s to confirm a release.
@@ -23,6 +26,12 @@ _WAIT_SECONDS = 6.0  # dlock gives the store 5 s to confirm a release.
 def release_at_exit() -> None:
     # Handlers that were registered earlier run later. But `atexit` drops the arguments only after the last one.
     atexit.register(id, _AfterExitHandlers())
+    atexit.register(_finish_deliveries)
+
+
+def _finish_deliveries() -> None:
+    current_events().finish()
+    current_log().finish()
 
 
 class _AfterExitHandlers:

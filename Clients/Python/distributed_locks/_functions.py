@@ -5,16 +5,14 @@ What can never be right is refused. What is only likely to be a mistake gets a w
 
 from __future__ import annotations
 
-import asyncio
-import concurrent.futures
-import functools
-import gc
 import inspect
 import sys
+from typing import Any, cast
 
 from ._errors import InvalidRequestError
+from ._order import is_registered
 from ._signatures import Function, signature_of
-from ._warnings import calling_frame, warn_once
+from ._warnings import warn_once
 
 
 def check_decorated(function: Function, method: str) -> None:
@@ -23,13 +21,12 @@ def check_decorated(function: Function, method: str) -> None:
         raise InvalidRequestError(
             f"{method}() decorates functions and methods, not a {type(function).__name__}. Put it directly above the 'def'."
         )
-    _refuse_generator(function)
-    if _is_task_object(function) or _is_scheduled(function):
-        warn_once(
-            "decorator order",
-            f"@locks.{method}(...) seems to be above the decorator of a task queue or scheduler, which would call "
-            f"{_name(function)} without it. Put it directly above the 'def'.",
+    if is_registered(function):
+        raise InvalidRequestError(
+            f"@locks.{method}(...) is above a decorator that has registered {_name(function)}, as that of a route or a task does. "
+            "Its calls would take no lock. Put it directly above the 'def'."
         )
+    _refuse_generator(function)
 
 
 def check_job(function: Function) -> None:
@@ -87,24 +84,10 @@ def _is_generator(function: Function) -> bool:
     return any(inspect.isgeneratorfunction(layer) or inspect.isasyncgenfunction(layer) for layer in layers)
 
 
-def _is_task_object(function: Function) -> bool:
-    """Celery, Huey and Dramatiq register the bare function, and return a callable object. `functools` does neither."""
-    is_plain = inspect.isroutine(function) or isinstance(function, functools.partial)
-    return not is_plain and not hasattr(function, "cache_info")
-
-
-def _is_scheduled(function: Function) -> bool:
-    """APScheduler's decorator returns the bare function, so only the job that refers to it shows the mistake."""
-    job_class = getattr(sys.modules.get("apscheduler.job"), "Job", None)
-    # The search reads all objects, so it is limited to the decorators that run once, at an import.
-    if job_class is None or calling_frame().f_code.co_name != "<module>":
-        return False
-    return any(type(referrer) is job_class for referrer in gc.get_referrers(function))
-
-
 def _is_unfinished(result: object) -> bool:
-    if isinstance(result, (asyncio.Future, concurrent.futures.Future)):
-        return not result.done()
+    for module in ("asyncio", "concurrent.futures"):
+        if isinstance(result, getattr(sys.modules.get(module), "Future", ())):
+            return not cast(Any, result).done()
     return inspect.isgenerator(result) or inspect.isasyncgen(result) or inspect.iscoroutine(result)
 
 

@@ -66,6 +66,7 @@ start_native_thread: Callable[[Callable[[], None], tuple[()]], int] = _original(
 native_mutex: Callable[[], Any] = _original("_thread", "RLock")
 native_sleep: Callable[[float], None] = _original("time", "sleep")
 native_waitpid: Callable[[int, int], tuple[int, int]] = _original("os", "waitpid")
+native_write: Callable[[int, bytes], int] = _original("os", "write")
 native_poll: Callable[[], Any] = _original("select", "poll")
 
 

@@ -2,16 +2,17 @@
 
 from __future__ import annotations
 
-import asyncio
 import math
 from contextlib import nullcontext
 from datetime import datetime
 from typing import NoReturn, cast
 
+from ._asyncio import asyncio, running_loop
 from ._blocks import enter_block
 from ._canceller import BlockCanceller, LeaderCanceller
 from ._child import Child
 from ._errors import InvalidRequestError, LockError, LockLostError
+from ._offloaded import abandoned_calls
 from ._operations import JobRequest
 from ._options import Duration, in_seconds, seconds
 from ._request import Request
@@ -27,8 +28,12 @@ class Lease:
     `KeyboardInterrupt`, `SystemExit` and a cancellation from elsewhere pass unchanged. Before Python 3.11, a cancellation
     that coincides with a loss becomes LockLostError too.
 
-    In `async with`, a loss also cancels the task that has entered the block. That does not stop work in
-    `asyncio.to_thread`, or tasks that the block does not await.
+    In `async with`, a loss also cancels the task that has entered the block. That does not stop tasks that the block does
+    not await.
+
+    No cancellation stops the thread of an `asyncio.to_thread`. So the locks stay until such a thread has ended, although
+    the block is left at once. In that thread, `check()` then raises, and `wait_lost` returns. This does not hold for
+    `run_in_executor`, or the threads of other libraries.
     """
 
     _leader_canceller: LeaderCanceller | None = None  # Only for a term of `run_async`.
@@ -72,6 +77,7 @@ class Lease:
         blocked past a lease's deadline, and many events from dlock are unread. It then waits to see whether a renewal is
         among them.
         """
+        self._request.is_watched = True
         self._child.check(self._request)
 
     def wait_lost(self, timeout: Duration | None = None) -> bool:
@@ -80,9 +86,10 @@ class Lease:
         With a timeout above zero, it returns False only when that has passed. So this loop ends in all three cases:
         `while not lease.wait_lost(timeout=1): work()`. With no timeout or with 0, only a loss gives True.
         """
+        self._request.is_watched = True
         limit = _limit(timeout)
         leader = self._leader_canceller
-        if leader is not None and limit > 0 and asyncio._get_running_loop() is leader.loop:
+        if leader is not None and limit > 0 and running_loop() is leader.loop:
             message = "wait_lost() would block the event loop. Pass an async function to run_async(), and await wait_lost_async()."
             raise self._request.named(InvalidRequestError(message))
         is_lost = self._child.wait_lost(self._request, limit)
@@ -90,6 +97,7 @@ class Lease:
 
     async def wait_lost_async(self, timeout: Duration | None = None) -> bool:
         """Like `wait_lost`. Inside `async with`, the loss also cancels the task. Under `run_async`, it does so only 3 s later."""
+        self._request.is_watched = True
         limit = _limit(timeout)
         leader = self._leader_canceller
         with nullcontext() if leader is None or limit == 0 else leader.watching():
@@ -115,7 +123,7 @@ class Lease:
 
     def __enter__(self) -> Self:
         try:
-            self.check()
+            self._child.check(self._request)
         except BaseException:
             self._child.abandon(self._request)
             raise
@@ -124,6 +132,8 @@ class Lease:
 
     def __exit__(self, kind: object, raised: BaseException | None, traceback: object) -> None:
         try:
+            if running_loop() is not None:
+                self._outlast_threads()
             self.release()
         except LockError as error:
             if _replaces(error, raised):
@@ -145,7 +155,22 @@ class Lease:
             raise self._request.named(InvalidRequestError(message))
         task = asyncio.current_task()
         if task is not None:
+            self._request.is_watched = True
             self._canceller = BlockCanceller(task, self._request)
+
+    def _outlast_threads(self) -> None:
+        """Puts the release off while the block's cancelled calls of `asyncio.to_thread` still run."""
+        request = self._request
+        if not request.in_use:
+            return
+        request.abandoned_calls = abandoned_calls(request)
+        for call in request.abandoned_calls:
+            call.add_done_callback(self._release_if_left)
+
+    def _release_if_left(self, call: object) -> None:
+        """Runs in the call's thread, so that the release is sent before `asyncio.run` returns."""
+        if self._request.over:
+            self._child.abandon(self._request)
 
     async def __aexit__(self, kind: object, raised: BaseException | None, traceback: object) -> None:
         if isinstance(raised, GeneratorExit):  # A coroutine that is being closed cannot wait.
@@ -153,6 +178,7 @@ class Lease:
             return
         cancelled_by_loss = self._canceller is not None and self._canceller.undo()
         try:
+            self._outlast_threads()
             await self.release_async()
         except LockError as error:
             if _replaces(error, raised):
@@ -162,7 +188,7 @@ class Lease:
 
 
 class Run(Lease):
-    """The lease of a job that is due. Only the end of the job's function or block releases it, and records the result."""
+    """The lease of a job that is due. Only the end of the job's function releases it, and records the result."""
 
     _request: JobRequest
 
@@ -177,7 +203,7 @@ class Run(Lease):
         return self._time("period_end")
 
     def release(self) -> None:
-        """Raises InvalidRequestError inside the block, and does nothing after it."""
+        """Raises InvalidRequestError inside the job, and does nothing after it."""
         self._require_outcome()
         super().release()
 
@@ -198,7 +224,7 @@ class Run(Lease):
             self._refuse_release()
 
     def _refuse_release(self) -> NoReturn:
-        message = "Only the end of the job releases a run, since it records the result. Leave the block or function instead."
+        message = "Only the end of the job releases a run, since it records the result. Leave its function instead."
         raise self._request.named(InvalidRequestError(message))
 
 

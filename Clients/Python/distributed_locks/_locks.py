@@ -2,18 +2,22 @@
 
 from __future__ import annotations
 
-import asyncio
+import inspect
 import os
-from typing import overload
+from collections.abc import Callable
+from typing import Literal, overload
 
+from ._asyncio import asyncio
 from ._campaign import Campaign
 from ._child import Child
 from ._client import Client
 from ._errors import InvalidRequestError, LockBusyError
+from ._events import LockEvent
 from ._exit import release_at_exit
 from ._lease import Lease, PeriodRun, Run
+from ._naming import refuse_bare_decorator
 from ._once import OnceScope
-from ._operations import ConnectRequest, HistoryRequest, JobRequest, StatusRequest
+from ._operations import ConnectRequest, HistoryRequest, StatusRequest
 from ._options import Duration, LeadOptions, Name, Names, OnceOptions, Options, PeriodOptions, TryOptions, one_name
 from ._program import Program
 from ._request import Request
@@ -38,8 +42,8 @@ class Locks(Client):
 
     **Requests.** Those for one name join its queue in the order of the calls, also after a cancellation. Requests for
     several names or a pool are exempt. A job waits for the earlier releases of its name, but later requests can pass it.
-    At most 10,000 requests can wait or hold at once; the next raises InvalidRequestError. A lease that has reached its
-    `hold_at_most` does not count, even if you never release it.
+    At most 10,000 requests can wait or hold at once, and the last 1,000 are kept for names that have none. A further one
+    raises InvalidRequestError. A lease that has reached its `hold_at_most` does not count, even if you never release it.
 
     **Threads and event loops.** Any of them can release a lease. Each child adds one native thread, which `threading`
     does not list. If an event loop is closed, its pending tasks leave their queues, and lose the locks of their
@@ -51,7 +55,11 @@ class Locks(Client):
 
     **Processes.** After a `fork`, also from C, the new process starts its own child. There, `check()` of an inherited
     lease raises, and its release does nothing. Python 3.12 and later warn of the client's thread if you fork after the
-    first request. A `Locks` can be pickled, with its URL; a lease cannot.
+    first request.
+
+    **Copies.** A `Locks` can be pickled, with its `on_event`; a lease cannot. The copy has the original's store, also if
+    `DLOCK_STORE` has named it, and so any password in that URL. Its requests raise InvalidRequestError if the original has
+    used `/etc/dlock/store` and that file differs, or "local" as another user or on another machine.
 
     **Failures.** If the child is killed, the program closes the client's descriptors, or the client's thread fails, then
     waits fail, `check()` raises, and the next request starts a new child. After closed descriptors the locks may be free
@@ -59,24 +67,39 @@ class Locks(Client):
 
     **At exit.** A program need not call `close()`. Locks stay held while threads, `atexit` handlers and the finalizers
     of modules run. Then the process waits up to 6 s for their release. With a live daemon thread, or after `os._exit`
-    or a kill, the locks are released when the process has ended.
+    or a kill, the locks are released when the process has ended. In a container, the store releases them a second after
+    a normal exit, and otherwise at the end of their leases.
 
-    **Logging.** Warnings go to the logger `distributed_locks`. Its handlers run in a thread or greenlet of their own, so
-    a slow one delays no lock. A record can therefore arrive just after the call that caused it. In a uWSGI master,
-    dlock's own warnings go to standard error.
+    **Events.** `on_event` gets a `LockEvent` at the end of each wait and each hold of a lock, a job or a term. It is
+    called a moment later, in order, in a thread or greenlet of its own, with the context variables of the request's
+    caller. So it delays no lock. Its first exception is logged. If it is 100,000 events behind, the oldest are dropped.
+    A call that is refused before it is sent to dlock has no event.
+
+    **Logging.** Losses, failing renewals and other warnings go to the logger `distributed_locks`. Its handlers run in a
+    thread or greenlet of their own too. A record can therefore arrive just after the call that caused it. A uWSGI master
+    has no such threads, and there dlock's own warnings go to standard error.
     """
 
-    def __init__(self, url: str | os.PathLike[str] | None = None, *, dlock: str | os.PathLike[str] | None = None) -> None:
+    def __init__(
+        self,
+        url: str | os.PathLike[str] | None = None,
+        *,
+        dlock: str | os.PathLike[str] | None = None,
+        on_event: Callable[[LockEvent], object] | None = None,
+    ) -> None:
+        if on_event is not None and (not callable(on_event) or inspect.iscoroutinefunction(on_event)):
+            raise InvalidRequestError("on_event must be a plain function, which takes a LockEvent.")
         if isinstance(url, os.PathLike):
             url = os.path.abspath(url)
         if url is not None and (not isinstance(url, str) or not url.strip() or "\0" in url):
             raise InvalidRequestError("The store must be a URL, a folder or 'local'. Omit it to use DLOCK_STORE.")
-        super().__init__(Program(None if dlock is None else os.fspath(dlock), url))
+        super().__init__(Program(None if dlock is None else os.fspath(dlock), url), on_event)
 
-    def lock(self, names: Names, **options: Unpack[Options]) -> LockScope:
+    def lock(self, names: Names | Callable[..., Names], **options: Unpack[Options]) -> LockScope:
         """Holds all of `names` for one `with` or `async with` block, or for each call of a decorated function.
 
-        `names` is a `str`, `bytes`, or a list of them: all are held, or none. Call `lock()` anew for each block.
+        `names` is a `str`, `bytes`, or a list of them: all are held, or none. Call `lock()` anew for each block. For a
+        decorator, it can also be a function of the call's arguments, as `LockScope` shows.
 
         Locks are not re-entrant. Without a timeout, a request that would wait for an enclosing block of its own task, thread
         or greenlet raises InvalidRequestError. So does a synchronous one in an event loop whose other task holds the lock.
@@ -99,7 +122,8 @@ class Locks(Client):
             pick: Which free resources of the pool: the "first" ones (the default), or "random" ones.
             label: What `dlock status` shows in place of the script's name.
         """
-        return LockScope(self, Request(names, options))
+        refuse_bare_decorator(names, "lock")
+        return LockScope(self, names, options)
 
     def acquire(self, names: Names, **options: Unpack[Options]) -> Lease:
         """Waits for the locks, with the options of `lock`. The caller must release the lease.
@@ -131,31 +155,30 @@ class Locks(Client):
             return None
 
     @overload
-    def once(self, name: Name, **options: Unpack[PeriodOptions]) -> OnceScope[PeriodRun]: ...
+    def once(self, name: Name | Callable[..., Name], **options: Unpack[PeriodOptions]) -> OnceScope[PeriodRun]: ...
 
     @overload
-    def once(self, name: Name, **options: Unpack[OnceOptions]) -> OnceScope[Run]: ...
+    def once(self, name: Name | Callable[..., Name], **options: Unpack[OnceOptions]) -> OnceScope[Run]: ...
 
-    def once(self, name: Name, **options: Unpack[OnceOptions]) -> OnceScope:
+    def once(self, name: Name | Callable[..., Name], **options: Unpack[OnceOptions]) -> OnceScope:
         """Runs a job once in each period, among all processes. Pass one of `each`, `per` and `slot`.
 
-        Use it as a decorator: a call then runs the function only if the job is due, and otherwise returns a `Skipped`.
-        A parameter named `run` gets the `Run`. It starts no timer: call the function from a scheduler, or in a loop.
+        Use it as a decorator, or pass a function to the result's `run` or `run_async`. A call then runs the function only
+        if the job is due, and otherwise returns a `Skipped`. A parameter named `run` gets the `Run`. It starts no timer:
+        call the function from a scheduler, or in a loop.
 
-        The name alone identifies the job, so a second call with other arguments is skipped too. Swift, JavaScript and
-        `dlock run` share the job if they use its name and period.
+        The name alone identifies the job. Swift, JavaScript and `dlock run` share it if they use its name and period. For
+        a job for each customer, pass `lambda customer: f"invoices/{customer}"`. A call raises InvalidRequestError in place
+        of a skip if its strings, bytes, integers or UUIDs differ from those of this process's earlier call in that slot.
 
-        An exception counts as a failed run, and so does `sys.exit(0)`. A return counts as a success, so raise if you
-        stop early. `history` lists the attempts, and `OnceScope` says how to repeat one.
+        An exception counts as a failed run. A return counts as a success, so raise if you stop early. So does
+        `sys.exit(0)`, unless a signal has caused it. `history` lists the attempts, and `OnceScope` says how to repeat one.
 
         A call for a named slot returns only once a run has succeeded, so it waits for a run that is under way. If an
         at-most-once run has failed or was interrupted, it raises JobFailedError. A period is then skipped with `failed`,
         so that a poll goes on.
 
         A job raises InvalidRequestError inside a lock of the same name: a block, a term, or an enclosing `dlock`.
-
-        `with` and `async with` give a `Run`, or None for a skipped job. The block runs in both cases, so do the work under
-        `if run:`.
 
         Args:
             each: A calendar period: "hour", "day", "week" or "month". Weeks begin on Monday.
@@ -171,20 +194,20 @@ class Locks(Client):
                 before a period also waits for that period.
             ttl, hold_at_most, label: As for `lock`.
         """
-        return OnceScope(self, JobRequest(one_name(name, "once"), options))
+        refuse_bare_decorator(name, "once")
+        return OnceScope(self, name, options)
 
-    def lead(self, name: Name, **options: Unpack[LeadOptions]) -> Campaign:
+    def lead(self, name: Name, *, restart: Literal["on_loss", "always"] | None = None, **options: Unpack[LeadOptions]) -> Campaign:
         """Elects one leader among all processes. Pass the leader's function to the result's `run` or `run_async`.
 
-        `for` and `async for` also give a lease for each term, and campaign again when their body ends. They have two
-        traps: the LockLostError of `check()` ends the loop for good, and neither a loss nor a stop cancels the body.
-        `Campaign` has their rules.
-
         Args:
+            restart: With "on_loss" (the default), an exception in a valid term ends the campaign. With "always", it is logged,
+                and the campaign goes on. As under `dlock lead --restart always`, the time from one campaign to the next
+                then doubles from a second to a minute.
             ttl: As for `lock`.
             label: The election's value, such as this process's address.
         """
-        return Campaign(self, one_name(name, "lead"), options)
+        return Campaign(self, one_name(name, "lead"), options, restart)
 
     def status(self, name: Name) -> LockStatus:
         """Reads the holders, the waiters, the last run and the last failure of `name` from the store.
@@ -227,9 +250,7 @@ class Locks(Client):
         An idle dlock stays until then. So call this before you wait for all children with `os.wait()`, and create a new
         `Locks` for later requests.
         """
-        child = self._mark_closed()
-        if child is not None and child.close():
-            child.join()
+        self._close()
 
     def __enter__(self) -> Self:
         return self

@@ -9,20 +9,25 @@ Closing the child's input releases all its locks. So the thread closes it only w
 from __future__ import annotations
 
 import logging
+import os
 import subprocess
 from _queue import Empty
 from collections.abc import Callable
 from contextlib import suppress
+from select import POLLOUT
 from threading import get_native_id
+from typing import NoReturn
 
 from ._channel import Channel
 from ._connection import RECHECK_SECONDS, TICK_SECONDS, Connection, clock
 from ._errors import DlockError, LocksClosedError
-from ._green import current_scheduler, is_patched, native_popen, start_native_thread
+from ._green import current_scheduler, is_patched, native_poll, native_popen, native_write, start_native_thread
 from ._request import ANSWER_TIMEOUT, NO_ANSWER, START_TIMEOUT, Request
 
 _MAX_GAP_SECONDS = 2 * TICK_SECONDS
 _JOIN_POLL_SECONDS = 0.001
+_LOST_EXIT_CODE = 80  # That of dlock for a lost lock.
+_STANDARD_ERROR = 2
 
 running_monitors: set[MonitorThread] = set()
 
@@ -76,14 +81,14 @@ class MonitorThread:
                 connection.fail(error)
             return
         while self._tick(self._process):
-            self._deliver_warnings()
+            self._deliver()
             self._sleep()
-        self._deliver_warnings()
+        self._deliver()
 
-    def _deliver_warnings(self) -> None:
+    def _deliver(self) -> None:
         """Under gevent or eventlet the next caller delivers instead, since this thread has no hub (their event loop)."""
-        if self._connection.log.needs_delivery and not is_patched():
-            self._connection.log.deliver_soon()
+        if not is_patched():
+            self._connection.deliver()
 
     def _fail(self, error: BaseException) -> None:
         cause = f"the thread of distributed_locks has failed with {error!r}"
@@ -164,6 +169,8 @@ class MonitorThread:
             request.pass_time(elapsed)
         if warning := request.warning_after(elapsed):
             connection.log.add(logging.WARNING, warning)
+        if request.is_ignored_after(elapsed) and not connection.program.is_simulation:
+            _exit_for_leader(request)
         if request.held:
             connection.enforce_deadline(request, now)
             connection.monitor_wakes_at = min(connection.monitor_wakes_at, request.deadline)
@@ -182,3 +189,18 @@ class MonitorThread:
             wakeups.get(timeout=seconds)
         while not wakeups.empty():
             wakeups.get()
+
+
+def _exit_for_leader(request: Request) -> NoReturn:
+    """Exit handlers and `logging` could wait for the leader's thread, so it uses neither. Nor does it wait for a full pipe."""
+    message = (
+        f"distributed_locks: exiting with {_LOST_EXIT_CODE}, since the leader of {request.title} has lost its term, and still "
+        "runs without ever having looked at it. It must call term.wait_lost() or term.check(), and then stop its work.\n"
+    )
+    try:
+        poll = native_poll()
+        poll.register(_STANDARD_ERROR, POLLOUT)
+        if poll.poll(0):
+            native_write(_STANDARD_ERROR, message.encode())
+    finally:
+        os._exit(_LOST_EXIT_CODE)

@@ -1,25 +1,22 @@
-"""The result of `Locks.once`, which runs a job in one block, or in the calls of a decorated function."""
+"""The result of `Locks.once`, which runs a function as a job: at once, or in the calls of a decorated function."""
 
 from __future__ import annotations
 
 import inspect
-import logging
-from collections.abc import Callable, Coroutine
-from typing import TYPE_CHECKING, Any, Generic, NoReturn, Protocol, TypeVar, cast, overload
+from collections.abc import Callable, Coroutine, Mapping
+from typing import TYPE_CHECKING, Any, Generic, NoReturn, Protocol, TypeVar, overload
 
-from ._blocks import enter_block
-from ._child import Child
-from ._decorator import as_job
+from ._client import Client
 from ._errors import InvalidRequestError
 from ._functions import check_decorated, check_job
-from ._lease import PeriodRun, Run
-from ._log import log
+from ._job import as_job
+from ._lease import Run
+from ._naming import NameSource
 from ._operations import JobRequest, RerunRequest
-from ._options import Period, check_schedule
-from ._scope import Scope
-from ._status import Skipped, SkipReason, skipped_from
+from ._options import Period, one_name
+from ._rules import check_job_options
+from ._status import Skipped
 from ._typing import ParamSpec
-from ._warnings import warn_of_exit_in_job
 
 if TYPE_CHECKING:
     import typing_extensions
@@ -72,12 +69,12 @@ else:
     _Run_co = TypeVar("_Run_co", bound=Run, covariant=True)
 
 
-class OnceScope(Scope, Generic[_Run_co]):
-    """The result of `Locks.once`, as a decorator, or for one `with` or `async with` statement.
+class OnceScope(Generic[_Run_co]):
+    """The result of `Locks.once`: a decorator, or a job for `run` and `run_async`. It can be used any number of times.
 
-    The decorator passes the `Run` to an optional parameter `run`, which comes first, or after `self`. Callers leave it
-    out. The options are evaluated once, so a `slot` stays the same for all calls. The rules of `LockScope` apply too: put
-    `@app.task` or `@scheduler.scheduled_job` above it.
+    The function gets the `Run` in an optional parameter `run`, which comes first, or after `self`. Callers leave it out.
+    The options are evaluated once, so a `slot` that changes needs `locks.once(...).run(function)`. The rules of
+    `LockScope` for a decorator apply too, and its name can be a function in the same way.
 
     The decorated function has the attribute `rerun(period=None, *arguments, **options)`, which is `OnceScope.rerun` for
     that function. Await it if the function is async. It passes through no decorator above this one. For a method, pass the
@@ -89,41 +86,13 @@ class OnceScope(Scope, Generic[_Run_co]):
 
     send_invoices.rerun(period=date(2027, 1, 7), dry=True)
     ```
-
-    Entering gives a `Run` if the job is due, and None if it is skipped. The block runs in both cases. Leaving reports how
-    the run has ended.
     """
 
-    _method = "once"
-    _request: JobRequest
-    _run: Run | None = None
-    _skipped: Skipped | None = None
-
-    @property
-    def reason(self) -> SkipReason | None:
-        """Why entering has given None, as in `Skipped`. None if the job was not skipped."""
-        return None if self._skipped is None else self._skipped.reason
-
-    def __enter__(self) -> _Run_co | None:
-        self._use()
-        return self._client._send(self._request, self._begin)
-
-    def __exit__(self, kind: object, raised: BaseException | None, traceback: object) -> None:
-        if self._run is not None:
-            self._set_outcome(raised)
-            self._run.__exit__(kind, raised, traceback)
-
-    async def __aenter__(self) -> _Run_co | None:
-        self._use()
-        run = await self._client._send_async(self._request, self._begin)
-        if run is not None:
-            run._cancel_task_on_loss()
-        return run
-
-    async def __aexit__(self, kind: object, raised: BaseException | None, traceback: object) -> None:
-        if self._run is not None:
-            self._set_outcome(raised)
-            await self._run.__aexit__(kind, raised, traceback)
+    def __init__(self, client: Client, name: NameSource, options: Mapping[str, Any]) -> None:
+        self._client = client
+        self._name = name
+        # The request refuses an option of the wrong name or type.
+        self._options = JobRequest(() if callable(name) else one_name(name, "once"), options).options
 
     @overload
     def __call__(self, function: _Function[_Run_co, _Parameters, _Async[_Result]]) -> _AsyncJob[_Parameters, _Result]: ...
@@ -152,15 +121,42 @@ class OnceScope(Scope, Generic[_Run_co]):
 
         If the first parameter, or that after `self`, is named `run`, it gets the `Run`. Callers leave it out.
         """
-        check_schedule(self._request.options)
+        check_job_options(self._options)
         check_decorated(function, "once")
+        return self._decorate(function)
 
-        def rerun(period: Period | None = None, *arguments: object, **options: object) -> object:
-            return self._as_rerun(function, period)(*arguments, **options)
+    @overload
+    def run(
+        self, function: _Function[_Run_co, _Parameters, _Result], /, *arguments: _Parameters.args, **options: _Parameters.kwargs
+    ) -> _Result | Skipped: ...
 
-        job: Any = as_job(function, lambda: OnceScope(self._client, JobRequest(self._request.names, self._request.options)))
-        job.rerun = rerun
-        return job
+    @overload
+    def run(
+        self, function: Callable[_Parameters, _Result], /, *arguments: _Parameters.args, **options: _Parameters.kwargs
+    ) -> _Result | Skipped: ...
+
+    def run(self, function: Callable[..., Any], /, *arguments: Any, **options: Any) -> Any:
+        """Calls `function` with these arguments if the job is due, and returns its result. Otherwise returns a `Skipped`.
+
+        A parameter named `run` gets the `Run`, as under the decorator.
+        """
+        _check_plain(function, "run")
+        return self._as_job(function)(*arguments, **options)
+
+    @overload
+    async def run_async(
+        self, function: _Function[_Run_co, _Parameters, _Async[_Result]], /, *arguments: _Parameters.args, **options: _Parameters.kwargs
+    ) -> _Result | Skipped: ...
+
+    @overload
+    async def run_async(
+        self, function: Callable[_Parameters, _Async[_Result]], /, *arguments: _Parameters.args, **options: _Parameters.kwargs
+    ) -> _Result | Skipped: ...
+
+    async def run_async(self, function: Callable[..., Any], /, *arguments: Any, **options: Any) -> Any:
+        """Like `run`, for an async function. A loss cancels it."""
+        _check_async(function, "run")
+        return await self._as_job(function)(*arguments, **options)
 
     @overload
     def rerun(
@@ -199,9 +195,7 @@ class OnceScope(Scope, Generic[_Run_co]):
             arguments: Passed to `function`.
             options: Passed to `function`.
         """
-        check_job(function)
-        if inspect.iscoroutinefunction(function):
-            raise InvalidRequestError("rerun() cannot await an async function. Write 'await locks.once(...).rerun_async(...)'.")
+        _check_plain(function, "rerun")
         return self._as_rerun(function, period)(*arguments, **options)
 
     @overload
@@ -228,33 +222,42 @@ class OnceScope(Scope, Generic[_Run_co]):
         self, function: Callable[..., Any], /, period: Period | None = None, *arguments: Any, **options: Any
     ) -> Any:
         """Like `rerun`, for an async function. A loss cancels it."""
-        check_job(function)
-        if not inspect.iscoroutinefunction(function):
-            raise InvalidRequestError("rerun_async() needs an async function. Pass a plain one to rerun(), in a thread.")
+        _check_async(function, "rerun")
         return await self._as_rerun(function, period)(*arguments, **options)
 
+    def _decorate(self, function: Callable[..., Any]) -> Any:
+        def rerun(period: Period | None = None, *arguments: object, **options: object) -> object:
+            return self._as_rerun(function, period)(*arguments, **options)
+
+        job: Any = self._as_job(function)
+        job.rerun = rerun
+        return job
+
+    def _as_job(self, function: Callable[..., Any]) -> Callable[..., Any]:
+        return as_job(function, self._client, self._name, lambda name: JobRequest(name, self._options))
+
     def _as_rerun(self, function: Callable[..., Any], period: Period | None) -> Callable[..., Any]:
-        options = {**self._request.options, "period": period}
-        return as_job(function, lambda: OnceScope(self._client, RerunRequest(self._request.names, options)))
+        options = {**self._options, "period": period}
+        return as_job(function, self._client, self._name, lambda name: RerunRequest(name, options))
 
-    def _begin(self, child: Child, request: JobRequest) -> _Run_co | None:
-        if request.answer is not None:  # An answer without a grant: there is nothing to run.
-            self._skipped = skipped_from(request.answer)
-            log(logging.INFO, f"The job {request.title} is skipped ({self._skipped.reason}).")
-            return None
-        log(logging.INFO, f"The job {request.title} runs.")
-        self._run = PeriodRun(child, request) if "period_start" in request.grant else Run(child, request)
-        enter_block(child, request)
-        request.outcome = None  # The body starts. Until it ends, a release counts as an interruption.
-        return cast("_Run_co", self._run)
+    if not TYPE_CHECKING:  # A type checker reports these mistakes only if it does not see the methods.
 
-    def _set_outcome(self, raised: BaseException | None) -> None:
-        self._request.outcome = "succeeded" if raised is None else "failed"
-        if isinstance(raised, SystemExit) and raised.code in (None, 0):
-            warn_of_exit_in_job(self._request)
+        def _refuse(self, *arguments: object) -> NoReturn:
+            raise InvalidRequestError(
+                "once() is no block and no condition. Write 'locks.once(...).run(function)' or 'run_async', "
+                "or '@locks.once(...)' above the job's function."
+            )
 
-    if not TYPE_CHECKING:  # A type checker reports this mistake only if it does not see the method.
+        __bool__ = __enter__ = __exit__ = __aenter__ = __aexit__ = _refuse
 
-        def __bool__(self) -> NoReturn:
-            message = "once() alone does not ask whether the job is due. Write '@locks.once(...)' above the job's function."
-            raise self._request.named(InvalidRequestError(message))
+
+def _check_plain(function: Callable[..., Any], method: str) -> None:
+    check_job(function)
+    if inspect.iscoroutinefunction(function):
+        raise InvalidRequestError(f"{method}() cannot await an async function. Write 'await locks.once(...).{method}_async(...)'.")
+
+
+def _check_async(function: Callable[..., Any], method: str) -> None:
+    check_job(function)
+    if not inspect.iscoroutinefunction(function):
+        raise InvalidRequestError(f"{method}_async() needs an 'async def'. Pass a plain function to {method}(), in a thread.")

@@ -7,22 +7,28 @@ from typing import Any, Literal
 
 from ._errors import LocksClosedError
 from ._options import Names, encode_fields
-from ._request import START_TIMEOUT, Request
+from ._request import START_TIMEOUT, Kind, Request
 
 Outcome = Literal["not_started", "succeeded", "failed"]
 
 _JOB_OPTIONS = ("each", "zone", "per", "start", "slot", "guarantee", "timeout", "ttl", "hold_at_most", "label")
 _OVERRUN_SECONDS = 5.0  # How long a leader may take to end its work without a warning.
+EXIT_SECONDS = 5.0  # How long one that never looks at its term may run after a loss.
 
 
 class JobRequest(Request):
     """`once`. If there is nothing to do, it ends with an `answer` and no grant."""
 
     op = "once"
+    kind: Kind = "job"
     option_names: tuple[str, ...] = _JOB_OPTIONS
     stays_open_after_loss = True  # The release reports how the work has ended.
     outcome: Outcome | None = "not_started"
     """None while the body runs: dlock counts a release without an outcome as an interruption."""
+
+    @property
+    def work_outcome(self) -> Literal["released", "succeeded", "failed"]:
+        return "released" if self.outcome == "not_started" else self.outcome or "failed"
 
     def _encode(self, names: Names) -> bytes:
         if "timeout" not in self.options or self.has_timeout:  # Without the option, dlock chooses the wait.
@@ -60,9 +66,12 @@ class TermRequest(Request):
     """`lead`: one term of a campaign."""
 
     op = "lead"
+    kind: Kind = "term"
     option_names = ("ttl", "label")
-    stays_open_after_loss = True  # For `warning_after`.
+    stays_open_after_loss = True  # For `warning_after` and `is_ignored_after`.
+    is_synchronous = False  # Nothing cancels its function.
     _overrun = 0.0
+    _seconds_since_loss: float | None = None
 
     def stop(self) -> None:
         """Fails a wait. A leader keeps its lock, since its work still runs. A signal handler needs no mutex."""
@@ -76,8 +85,7 @@ class TermRequest(Request):
         self.wake()
 
     def warning_after(self, seconds: float) -> str | None:
-        """Nothing else would tell of a leader that never looks at its term: a loss is logged when the work has ended."""
-        if not (self.in_use and self.work_should_end) or self._overrun >= _OVERRUN_SECONDS:
+        if not (self.in_use and self.work_should_end) or self._overrun >= _OVERRUN_SECONDS or self._is_loss_ignored:
             return None
         self._overrun += seconds
         if self._overrun < _OVERRUN_SECONDS:
@@ -87,6 +95,17 @@ class TermRequest(Request):
             f"The leader of {self.title} still runs, {_OVERRUN_SECONDS:g} s after {cause}. "
             "It must stop its work and return when term.wait_lost() returns."
         )
+
+    def is_ignored_after(self, seconds: float) -> bool:
+        if not self._is_loss_ignored:
+            return False
+        # Some of the first call's time has passed before the loss.
+        self._seconds_since_loss = 0.0 if self._seconds_since_loss is None else self._seconds_since_loss + seconds
+        return self._seconds_since_loss >= EXIT_SECONDS
+
+    @property
+    def _is_loss_ignored(self) -> bool:
+        return self.in_use and self.is_lost and self.is_synchronous and not (self.is_watched or self.is_loss_simulated)
 
 
 class _Query(Request):
@@ -125,3 +144,20 @@ class ConnectRequest(_Query):
 
     def _is_answer(self, event: dict[str, Any]) -> bool:
         return not event.get("error")
+
+
+class ActionRequest(_Query):
+    """`simulate`, for what happens to a lock."""
+
+    op = "simulate"
+    option_names: tuple[str, ...] = ("action",)
+
+    def _is_answer(self, event: dict[str, Any]) -> bool:
+        return not event.get("error")
+
+
+class DateRequest(ActionRequest):
+    """`simulate`, for the store's date."""
+
+    option_names = ("now", "advance")
+    has_names = False

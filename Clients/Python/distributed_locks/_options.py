@@ -9,7 +9,7 @@ import json
 import reprlib
 from collections.abc import Callable, Mapping, Sequence
 from datetime import date, datetime, timedelta, timezone, tzinfo
-from typing import Any, Literal, TypedDict, Union, get_args
+from typing import Any, Literal, TypedDict, Union
 
 from ._errors import InvalidRequestError
 
@@ -18,6 +18,8 @@ Names = Union[str, bytes, Sequence[Name]]
 Duration = Union[float, timedelta]
 Period = Union[date, datetime, str]
 CalendarPeriod = Literal["hour", "day", "week", "month"]
+Guarantee = Literal["at_most_once", "at_least_once"]
+Pick = Literal["first", "random"]
 
 _MAX_BYTES = 2**20 - 128  # The rest of the line is for `op`, `id` and `clock`.
 _MAX_NUMBER = 2**53
@@ -32,7 +34,7 @@ class TryOptions(TypedDict, total=False):
     permits: int | None
     one_of: Sequence[str] | None
     count: int | None
-    pick: Literal["first", "random"] | None
+    pick: Pick | None
     label: str | None
 
 
@@ -50,7 +52,7 @@ class PeriodOptions(LeadOptions, total=False):
     zone: str | tzinfo | None
     per: Duration | None
     start: datetime | None
-    guarantee: Literal["at_most_once", "at_least_once"] | None
+    guarantee: Guarantee | None
     timeout: Duration | None
     hold_at_most: Duration | None
 
@@ -120,7 +122,7 @@ def _period(option: str, value: object) -> str:
     return value
 
 
-def _zone(option: str, value: object) -> str:
+def zone_name(option: str, value: object) -> str:
     if value is timezone.utc:
         return "UTC"
     name = getattr(value, "key", None) if isinstance(value, tzinfo) else value
@@ -134,7 +136,7 @@ def _name(name: object) -> object:
         return name
     if isinstance(name, bytes):
         return {"hex": name.hex()}
-    _refuse_function(name, "lock")
+    _refuse_function(name)
     raise InvalidRequestError(f"A name must be str or bytes, not {type(name).__name__}. Put several names in a list.")
 
 
@@ -149,12 +151,15 @@ _FIELDS: dict[str, tuple[str, Callable[[str, object], object]]] = {
     "pick": ("pick", _text),
     "label": ("label", _text),
     "each": ("each", _text),
-    "zone": ("zone", _zone),
+    "zone": ("zone", zone_name),
     "per": ("per_seconds", seconds),
     "start": ("from_seconds", _time),
     "slot": ("slot", _text),
     "guarantee": ("guarantee", _text),
     "period": ("period", _period),
+    "now": ("time_seconds", _time),
+    "advance": ("advance_seconds", seconds),
+    "action": ("action", _text),
 }
 
 
@@ -180,24 +185,14 @@ def encode_options(fields: dict[str, object], options: Mapping[str, object], opt
 
 def one_name(name: object, function: str) -> Name:
     if not isinstance(name, (str, bytes)):
-        _refuse_function(name, function)
+        _refuse_function(name)
         raise InvalidRequestError(f"{function}() takes one name, which is str or bytes, not {type(name).__name__}.")
     return name
 
 
-def _refuse_function(name: object, method: str) -> None:
-    """A decorator without its parentheses gets the function as its name."""
+def _refuse_function(name: object) -> None:
     if callable(name):
-        raise InvalidRequestError(f'{method}() takes a name, not a function. Write locks.{method}("name", ...).')
-
-
-def check_schedule(options: Mapping[str, object]) -> None:
-    """For a decorator, whose first request can come long after the start of the program."""
-    if sum(options.get(option) is not None for option in ("each", "per", "slot")) != 1:
-        raise InvalidRequestError("A job needs exactly one of each, per and slot.")
-    each = options.get("each")
-    if each is not None and each not in get_args(CalendarPeriod):
-        raise InvalidRequestError(f"each must be one of {', '.join(get_args(CalendarPeriod))}; not {_shown(each)}.")
+        raise InvalidRequestError("Only a decorator or a job can take its name from a function. Pass the name itself.")
 
 
 def name_bytes(name: Name) -> bytes:

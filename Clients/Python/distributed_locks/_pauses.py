@@ -1,4 +1,4 @@
-"""The pause between two terms of a candidate: a value without I/O."""
+"""The pauses between two terms of a candidate: values without I/O."""
 
 from __future__ import annotations
 
@@ -27,3 +27,21 @@ class TermPauses:
             doubled = max(2 * self._pause, _FIRST_PAUSE_SECONDS)
             self._pause = min(doubled, _LONGEST_PAUSE_SECONDS)
         return self._pause
+
+
+class RestartPauses:
+    """The time from one campaign to the next while the leader fails. It doubles as that of `dlock lead` does."""
+
+    def __init__(self) -> None:
+        self._length = _FIRST_PAUSE_SECONDS
+
+    def reset(self) -> None:
+        self._length = _FIRST_PAUSE_SECONDS
+
+    def after_failure(self, seconds: float) -> float:
+        """Returns the seconds to pause after a failure, whose campaign began `seconds` ago."""
+        if seconds >= _LONGEST_PAUSE_SECONDS:  # This is no series of failures.
+            self.reset()
+        length = self._length
+        self._length = min(2 * length, _LONGEST_PAUSE_SECONDS)
+        return max(length - seconds, 0.0)

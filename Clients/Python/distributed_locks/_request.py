@@ -13,17 +13,24 @@ class is an acquire. Subclasses, such as that for jobs, override its class attri
 
 from __future__ import annotations
 
-import asyncio
 import copy
 import enum
 import itertools
+import logging
 import math
 import weakref
-from collections.abc import Callable, Mapping
-from typing import Any, TypeVar
+from collections.abc import Callable, Mapping, Sequence
+from typing import TYPE_CHECKING, Any, Literal, TypeVar
 
+from ._asyncio import asyncio
 from ._errors import DlockError, InvalidRequestError, LockError, LockLostError, error_from
+from ._log import log_later
 from ._options import Names, encode_fields, encode_options, name_bytes, name_tuple, with_option_names, with_seconds
+
+if TYPE_CHECKING:
+    from concurrent.futures import Future
+
+Kind = Literal["lock", "job", "term"]
 
 # How many seconds dlock may take before it counts as stopped.
 ANSWER_TIMEOUT = 15.0
@@ -56,6 +63,7 @@ class Request:
     """The caller of a method that changes it holds the connection's mutex, unless that method says otherwise."""
 
     op = "acquire"
+    kind: Kind = "lock"
     option_names: tuple[str, ...] = ("timeout", "ttl", "hold_at_most", "shared", "permits", "one_of", "count", "pick", "label")
     has_names = True
     stays_open_after_loss = False  # Whether it is needed until the work has ended, although its locks are gone.
@@ -63,6 +71,9 @@ class Request:
     asked_to_end = False  # The work should end, although the lock is still held.
     answer: dict[str, Any] | None = None  # The `ended` of a request that has its result without a grant.
     block_task: weakref.ref[asyncio.Task[object]] | None = None  # The task that has entered its block.
+    abandoned_calls: Sequence[Future[object]] = ()  # Threads that work on after its block. The release waits for them.
+    is_watched = False  # The work has asked whether the lock is still held.
+    is_loss_simulated = False
 
     def __init__(self, names: Names, options: Mapping[str, Any]) -> None:
         self.id = next(_ids)
@@ -125,6 +136,19 @@ class Request:
         return self._phase is _OVER or self.abandoned
 
     @property
+    def is_lost(self) -> bool:
+        return isinstance(self.error, LockLostError)
+
+    @property
+    def is_outlasted(self) -> bool:
+        """Whether a thread of its block still works, so that the locks must stay although the request is over."""
+        return bool(self.abandoned_calls) and not all(call.done() for call in self.abandoned_calls)
+
+    @property
+    def work_outcome(self) -> Literal["released", "succeeded", "failed"]:
+        return "released"
+
+    @property
     def needs_timer(self) -> bool:
         """Whether somebody waits for an answer or a loss, or a task has to be cancelled at the deadline."""
         return not self.answered or bool(self.observers) or self._task is not None
@@ -151,6 +175,10 @@ class Request:
     def warning_after(self, seconds: float) -> str | None:
         """Called as time passes. Returns a warning if the program is late."""
         return None
+
+    def is_ignored_after(self, seconds: float) -> bool:
+        """Called as time passes. Returns whether only the end of the process can stop work that has lost its lock."""
+        return False
 
     def first_line(self, clock: float) -> bytes:
         return b'{"op":"%b","id":%d,"clock":%.6f,%b}\n' % (self.op.encode(), self.id, clock, self._fields)
@@ -187,8 +215,8 @@ class Request:
             self._seconds_to_answer = self._answer_timeout() + float(event["seconds"])
 
     def begin_release(self) -> bool:
-        """Returns whether the answer matters. After a loss it does not."""
-        if self.error is not None:
+        """Returns whether the answer matters. After a loss it does not, and a release that is put off has none."""
+        if self.error is not None or self.is_outlasted:
             return False
         self._seconds_to_answer = ANSWER_TIMEOUT
         self._phase = _RELEASING
@@ -215,6 +243,9 @@ class Request:
         """Makes a held request lost, and ends any other. The first error stays."""
         if self.error is None and self._phase is not _OVER:
             self.error = error
+            if self.grant and isinstance(error, LockLostError):
+                subject = "leadership of" if self.kind == "term" else "lock"
+                log_later(logging.WARNING, f"The {subject} {self.title} was lost ({error.reason}).")
         self._phase = _LOST if self._phase in (_HELD, _LOST) else _OVER
         self.wake()
 

@@ -37,15 +37,15 @@ def wrapper_of(function: Function, call: Function, *, hiding: str | None = None)
     own = signature_of(function, follow_wrapped=False)
     # A `__signature__` need not be what the function really takes. `update_wrapper` copies it.
     if own is not None and inspect.isfunction(function) and not hasattr(function, "__signature__"):
-        call = _forwarder(_without(hiding, own), call)
+        call = _forwarder(without(hiding, own), call)
     wrapper: Any = update_wrapper(call, function)
     shown = signature_of(function)
     if shown is not None and hiding in shown.parameters:
-        wrapper.__signature__ = _without(hiding, shown)
+        wrapper.__signature__ = without(hiding, shown)
     return call
 
 
-def _without(name: str | None, signature: Signature) -> Signature:
+def without(name: str | None, signature: Signature) -> Signature:
     return signature.replace(parameters=[each for each in signature.parameters.values() if each.name != name])
 
 

@@ -6,12 +6,12 @@ for a `Request` (an acquire or release), or for a `Watch` (the loss of a lease).
 
 from __future__ import annotations
 
-import asyncio
 import weakref
 from collections.abc import Callable
 from contextlib import suppress
 from functools import partial
 
+from ._asyncio import asyncio, running_loop
 from ._connection import Connection
 from ._descriptor import DescriptorLost
 from ._errors import cannot_open, unsupported
@@ -22,7 +22,7 @@ _BATCH_BYTES = 512  # With larger batches, dlock and the loop would take turns i
 
 
 def require_asyncio(request: Request) -> None:
-    if asyncio._get_running_loop() is None:
+    if running_loop() is None:
         message = "The async methods need asyncio; trio is not supported. Use the synchronous methods in a thread."
         raise request.named(unsupported(message))
 
@@ -96,7 +96,7 @@ class WaitingTasks:
 
         The thread alone does not tell: a signal handler runs there too, and the loop goes back to sleep after it.
         """
-        if asyncio._get_running_loop() is not loop:
+        if running_loop() is not loop:
             return False
         return self._reading_loop is loop or asyncio.current_task(loop) is not None
 

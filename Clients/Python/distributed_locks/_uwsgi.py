@@ -6,10 +6,10 @@ The master forks from C at any time. If another thread has the GIL or waits for 
 
 from __future__ import annotations
 
-import asyncio
 from _queue import SimpleQueue
 from collections.abc import Callable
 
+from ._asyncio import asyncio
 from ._child import Child
 from ._connection import Connection, clock
 from ._green import native_sleep

@@ -19,23 +19,6 @@ def warn_of_block_around_loop(request: Request) -> None:
     )
 
 
-def warn_of_exit_in_job(request: Request) -> None:
-    """The exit stays a failure: a handler of TERM exits in the same way, in the middle of the work."""
-    warn_once(
-        "exit in a job",
-        f"The run of {request.title} counts as failed, since it has ended with sys.exit(0). "
-        "If its work was done, return from the job, and exit after it.",
-    )
-
-
-def warn_of_short_terms(request: Request) -> None:
-    warn_once(
-        "short terms",
-        f"The terms of {request.title} keep ending at once, so the campaign pauses between them, for up to a minute. "
-        "A leader must not return while its work runs: let it call term.wait_lost(), and then stop the work.",
-    )
-
-
 def warn_once(topic: str, message: str) -> None:
     """A process gets one warning on each topic."""
     if topic not in _given_topics:

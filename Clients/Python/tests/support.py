@@ -92,7 +92,22 @@ def recorded_warnings():
 
 def wait_for_warnings():
     log = current_log()
-    wait_until(lambda: not log._messages and log._turn)
+    wait_until(lambda: not log._items and log._turn)
+
+
+def lead_once(campaign, function=lambda term: term.token):
+    """Runs `function` in one term, and returns its result."""
+    results = []
+
+    def lead(term):
+        try:
+            results.append(function(term))
+        finally:
+            campaign.stop()
+
+    campaign.run(lead)
+    [result] = results
+    return result
 
 
 def exists(pid):
@@ -123,6 +138,7 @@ class LocksTest(unittest.TestCase):
         self.rival = self.open(DLOCK)
         self.forget_warnings()
         self.patch("_operations._OVERRUN_SECONDS", 10 * WAIT)  # A slow machine must not add a warning.
+        self.patch("_operations.EXIT_SECONDS", 10 * WAIT)
         self.patch("_canceller._GRACE_SECONDS", 10 * WAIT)
 
     def forget_warnings(self):
@@ -190,16 +206,23 @@ class LocksTest(unittest.TestCase):
     def assert_becomes_free(self, name):
         self.rival.acquire(name, timeout=WAIT).release()
 
+    def revoke(self, name):
+        subprocess.run([DLOCK, "release", "--force", "--store", self.store, name], check=True, capture_output=True)
+
     def run_program(self, text, before_import="", under_lock=None):
         """Runs `text` in a new interpreter that has `locks` and `is_free`, and returns the words that it prints.
 
         With `under_lock`, the interpreter is the command of a `dlock run` that holds the lock of that name.
         """
+        result = self.finish_program(text, before_import, under_lock)
+        self.assertEqual(result.returncode, 0, result.stderr)
+        self.assertNotIn("Traceback", result.stderr)
+        return result.stdout.split()
+
+    def finish_program(self, text, before_import="", under_lock=None):
+        """Like `run_program`, but returns the ended process, whatever its status."""
         start = textwrap.dedent(before_import) + PRELUDE.format(store=self.store, dlock=DLOCK, wait=WAIT)
         command = [self.python, "-B", "-W", "ignore::DeprecationWarning", "-c", start + textwrap.dedent(text)]
         if under_lock is not None:
             command = [DLOCK, "run", "--store", self.store, under_lock, "--", *command]
-        result = subprocess.run(command, cwd=Path(__file__).parents[1], capture_output=True, text=True, timeout=WAIT, check=False)
-        self.assertEqual(result.returncode, 0, result.stderr)
-        self.assertNotIn("Traceback", result.stderr)
-        return result.stdout.split()
+        return subprocess.run(command, cwd=Path(__file__).parents[1], capture_output=True, text=True, timeout=WAIT, check=False)

@@ -4,18 +4,18 @@
 """
 
 import asyncio
-import subprocess
-import threading
+import sys
 import unittest
 from contextlib import suppress
 from unittest import mock
 
 from distributed_locks import InvalidRequestError, LockLostError, LocksClosedError
-from distributed_locks._pauses import TermPauses
+from distributed_locks._operations import EXIT_SECONDS, TermRequest
+from distributed_locks._pauses import RestartPauses, TermPauses
 from distributed_locks._threads import _Line
 from distributed_locks.testing import simulate_loss
 
-from .support import DLOCK, WAIT, LocksTest, log_handler, recorded_warnings, wait_until
+from .support import WAIT, LocksTest, lead_once, log_handler, recorded_warnings, wait_until
 from .test_asyncio import for_ever, in_loop
 from .test_lead import pause_garbage_collection
 
@@ -42,7 +42,7 @@ class RunTests(LocksTest):
         with log_handler(records.append):
             campaign.run(lead)
         self.assertEqual(tokens, sorted(set(tokens)))
-        self.assertEqual([record.exc_info and record.exc_info[0] for record in records], [None, KeyError, None])
+        self.assertEqual([record.exc_info and record.exc_info[0] for record in records], [None, None, KeyError, None])
         self.rival.try_acquire("a").release()
 
     def test_an_error_without_a_loss_releases_the_term_and_ends_the_campaign(self):
@@ -60,23 +60,21 @@ class RunTests(LocksTest):
             self.assertIsInstance(error, expected)
             self.assert_becomes_free("a")
 
-    def test_a_leader_that_ignores_a_loss_or_a_stop_gets_a_warning(self):
-        def revoke():
-            subprocess.run([DLOCK, "release", "--force", "--store", self.store, "a"], check=True, capture_output=True)
-
+    def test_a_leader_that_overruns_a_loss_or_a_stop_gets_a_warning(self):
         self.patch("_operations._OVERRUN_SECONDS", 0.1)
         self.patch("_monitor.TICK_SECONDS", 0.01)
         campaign = self.locks.lead("a")
-        endings = [(revoke, "has lost the leadership"), (campaign.stop, "was stopped")]
+        endings = [(lambda: self.revoke("a"), "has lost the leadership"), (campaign.stop, "was stopped")]
 
         def lead(term):
+            term.check()
             end, cause = endings.pop(0)
             end()
             wait_until(lambda: any("still runs" in warning and cause in warning for warning in caught))
 
         with recorded_warnings() as caught:
             campaign.run(lead)
-        self.assertEqual(["still runs" in warning for warning in caught], [True, False, True])
+        self.assertEqual(["still runs" in warning for warning in caught], [False, True, True])
 
     def test_a_function_that_cannot_lead_is_refused_in_a_standby(self):
         def generator(term):
@@ -268,26 +266,28 @@ class StopTests(LocksTest):
     def test_a_stop_and_a_close_end_the_waits_of_a_term(self):
         self.stop_ticks()
         campaign = self.locks.lead("a")
-        for terms, end in [(iter(campaign), campaign.stop), (iter(self.locks.lead("a")), self.locks.close)]:
-            term = next(terms)
+
+        def lead(term, end):
             waiters = [self.threads.submit(term.wait_lost, timeout) for timeout in (None, 10 * WAIT)]
             waiters += [self.threads.submit(asyncio.run, term.wait_lost_async(timeout)) for timeout in (None, 10 * WAIT)]
-            wait_until(lambda term=term: len(term._request.observers) == 4)
+            wait_until(lambda: len(term._request.observers) == 4)
             end()
             self.assertEqual([waiter.result() for waiter in waiters], [False, True, False, True])
             self.assertFalse(term.wait_lost(0))
             self.assert_held("a")
-            terms.close()
+
+        lead_once(campaign, lambda term: lead(term, campaign.stop))
+        lead_once(self.locks.lead("a"), lambda term: lead(term, self.locks.close))
 
     def test_a_close_in_a_signal_handler_that_has_interrupted_the_client_ends_the_wait(self):
         self.stop_ticks()
-        for term in self.locks.lead("a"):
+
+        def lead(term):
             with self.locks._child._connection.mutex:
                 self.locks.close()
-            self.assertFalse(term.wait_lost())
-            break
-        else:
-            self.fail("The campaign had no term.")
+            return term.wait_lost()
+
+        self.assertFalse(lead_once(self.locks.lead("a"), lead))
 
     def test_a_stop_in_a_signal_handler_just_before_the_sleep_is_not_missed(self):
         self.stop_ticks()
@@ -298,23 +298,11 @@ class StopTests(LocksTest):
             campaign.stop()
             return prepare_sleep(*arguments)
 
-        losses = []
-        for term in campaign:
+        def lead(term):
             with mock.patch.object(_Line, "prepare_sleep", stop_and_prepare):
-                losses.append(term.wait_lost())
-        self.assertEqual(losses, [False])
+                return term.wait_lost()
 
-    @in_loop
-    async def test_a_stop_does_not_cancel_a_block(self):
-        campaign = self.locks.lead("a")
-        finished_blocks = 0
-        async for term in campaign:
-            async with term:
-                campaign.stop()
-                await asyncio.sleep(0.01)
-                term.check()
-                finished_blocks += 1
-        self.assertEqual(finished_blocks, 1)
+        self.assertFalse(lead_once(campaign, lead))
 
     def test_a_signal_handler_wakes_an_idle_event_loop(self):
         """The loop has no timer, and a folder needs no renewal. So only the handler can wake it."""
@@ -327,13 +315,8 @@ class StopTests(LocksTest):
                         os.kill(os.getpid(), signal.SIGTERM)
                     return super().select(timeout)
 
-            async def stand_by():
-                async for term in campaign:
-                    pass
-
-            async def lead():
-                async for term in campaign:
-                    await term.wait_lost_async()
+            async def lead(term):
+                await term.wait_lost_async()
 
             def is_waiting():
                 requests = locks._child._connection.requests.copy().values()
@@ -341,12 +324,12 @@ class StopTests(LocksTest):
 
             locks.connect()
             rival = Locks(STORE, dlock=DLOCK)
-            for work, end in [(lead, "stop"), (stand_by, "stop"), (lead, "close")]:
-                rival_lease = rival.acquire("a") if work is stand_by else None
+            for is_standby, end in [(False, "stop"), (True, "stop"), (False, "close")]:
+                rival_lease = rival.acquire("a") if is_standby else None
                 campaign = locks.lead("a")
                 signal.signal(signal.SIGTERM, lambda *_: campaign.stop() if end == "stop" else locks.close())
                 loop = asyncio.SelectorEventLoop(SignallingSelector())
-                print(outcome(loop.run_until_complete, work()))
+                print(outcome(loop.run_until_complete, campaign.run_async(lead)))
                 loop.close()
                 if rival_lease:
                     rival_lease.release()
@@ -364,44 +347,148 @@ class PauseTests(unittest.TestCase):
         lengths = [0, 0, 0, 0, 1, 0, 0, 0]
         self.assertEqual([pauses.after_term(length) for length in lengths], [0, 0, 1, 2, 0, 0, 0, 1])
 
+    def test_the_time_between_failing_campaigns_doubles_until_one_lasts_a_minute(self):
+        pauses = RestartPauses()
+        lengths = [0, 0.5, 5, 0, 0, 0, 0, 0, 60, 0]
+        self.assertEqual([pauses.after_failure(length) for length in lengths], [1, 1.5, 0, 8, 16, 32, 60, 60, 0, 2])
+
 
 class ShortTermTests(LocksTest):
     def setUp(self):
         super().setUp()
         # Each term then counts as short, and only a stop can end a pause.
         self.patch("_pauses.SHORT_TERM_SECONDS", 10 * WAIT)
+        self.patch("_campaign.SHORT_TERM_SECONDS", 10 * WAIT)
         self.patch("_pauses._FIRST_PAUSE_SECONDS", 10 * WAIT)
         self.patch("_pauses._LONGEST_PAUSE_SECONDS", 10 * WAIT)
 
     def count_terms(self, run, end):
-        """`run` campaigns, and calls its argument in each term. `end` is called once the warning has come."""
-        self.forget_warnings()
+        """`run` campaigns, and calls its argument in each term. `end` is called once the campaign pauses."""
         terms = []
-        warned = threading.Event()
-        with recorded_warnings() as caught, log_handler(lambda record: warned.set()):
-            candidate = self.threads.submit(run, terms.append)
-            self.assertTrue(warned.wait(WAIT))
-            self.rival.try_acquire("a").release()
-            end()
-            error = candidate.exception()
-        [warning] = caught
-        self.assertIn("keep ending at once", warning)
+        with mock.patch.object(TermPauses, "after_term", autospec=True, side_effect=TermPauses.after_term) as after_term:
+            candidate = self.threads.submit(run, lambda term: terms.append(term.check()))
+            wait_until(lambda: after_term.call_count == 3)
+        self.rival.try_acquire("a").release()
+        end()
+        error = candidate.exception()
         return len(terms), type(error)
 
-    def test_terms_that_end_at_once_get_a_warning_and_a_pause_that_a_stop_or_a_close_ends(self):
+    def test_terms_that_end_at_once_get_a_pause_that_a_stop_or_a_close_ends(self):
         campaign = self.locks.lead("a")
         self.assertEqual(self.count_terms(campaign.run, campaign.stop), (3, type(None)))
 
-        async def loop(record):
-            async for term in self.locks.lead("a"):
+        def run_async(record):
+            async def lead(term):
                 record(term)
 
-        self.assertEqual(self.count_terms(lambda record: asyncio.run(loop(record)), self.locks.close), (3, LocksClosedError))
+            asyncio.run(self.locks.lead("a").run_async(lead))
+
+        self.assertEqual(self.count_terms(run_async, self.locks.close), (3, LocksClosedError))
 
     def test_lost_terms_get_no_pause(self):
+        campaign = self.locks.lead("a")
+        endings = [lambda: simulate_loss(self.locks, "a")] * 5 + [campaign.stop]
         with recorded_warnings() as caught:
-            for number, _term in enumerate(self.locks.lead("a")):
-                if number == 5:
-                    break
-                simulate_loss(self.locks, "a")
+            campaign.run(lambda term: endings.pop(0)())
         self.assertEqual(len(caught), 5)
+
+    def test_a_function_that_returns_at_once_without_a_look_is_an_error_that_no_restart_catches(self):
+        async def start_timer(term):
+            pass
+
+        campaign = self.locks.lead("a", restart="always")
+        self.assertRaisesRegex(InvalidRequestError, "returned at once.*wait_lost", campaign.run, lambda term: term.token)
+        with recorded_warnings():
+            self.assertRaisesRegex(InvalidRequestError, "returned at once", asyncio.run, campaign.run_async(start_timer))
+        self.rival.try_acquire("a").release()
+
+    def test_a_function_that_returns_later_leads_again(self):
+        self.patch("_campaign.SHORT_TERM_SECONDS", 0)
+        campaign = self.locks.lead("a")
+        steps = [int, campaign.stop]
+        campaign.run(lambda term: steps.pop(0)())
+        self.assertEqual(steps, [])
+
+
+class RestartTests(LocksTest):
+    def test_a_leader_that_fails_is_logged_and_leads_again(self):
+        async def lead_async(term):
+            lead(term)
+
+        def lead(term):
+            tokens.append(term.token)
+            if len(tokens) == 3:
+                campaign.stop()
+            raise KeyError(len(tokens))
+
+        self.patch("_pauses._FIRST_PAUSE_SECONDS", 0)
+        for run in (lambda campaign: campaign.run(lead), lambda campaign: asyncio.run(campaign.run_async(lead_async))):
+            campaign = self.locks.lead("a", restart="always")
+            tokens, records = [], []
+            with log_handler(records.append):
+                self.assertRaisesRegex(KeyError, "3", run, campaign)  # After a stop, nothing would repeat the work.
+            self.assertEqual(len(set(tokens)), 3)
+            failures = [(record.msg, *record.exc_info[1].args) for record in records[:2]]
+            self.assertEqual(failures, [("The leader of 'a' has failed; campaigning again at once.", number) for number in (1, 2)])
+
+    def test_the_term_is_free_during_the_pause_which_a_stop_ends(self):
+        self.patch("_pauses._FIRST_PAUSE_SECONDS", 10 * WAIT)
+        self.patch("_pauses._LONGEST_PAUSE_SECONDS", 10 * WAIT)
+        campaign = self.locks.lead("a", restart="always")
+        with recorded_warnings() as caught:
+            candidate = self.threads.submit(campaign.run, lambda term: 1 / 0)
+            wait_until(lambda: caught)
+            self.rival.try_acquire("a").release()
+            campaign.stop()
+            candidate.result()
+        [message] = caught
+        self.assertRegex(message, r"campaigning again in \d+ s")
+
+    def test_an_exit_and_a_wrong_word_are_not_restarted(self):
+        self.assertRaises(SystemExit, self.locks.lead("a", restart="always").run, sys.exit)
+        self.assertRaisesRegex(InvalidRequestError, "'on_loss' or 'always'", self.locks.lead, "a", restart=True)
+
+
+class IgnoredLossTests(LocksTest):
+    """Each leader goes on after the end of its term, until the process exits or the client has warned of the overrun."""
+
+    def finish_leader(self, steps):
+        return self.finish_program(f"""
+            import logging
+            from distributed_locks import _monitor, _operations, testing
+            _operations.EXIT_SECONDS, _operations._OVERRUN_SECONDS, _monitor.TICK_SECONDS = 0, 0.1, 0.01
+            warned = threading.Event()
+            logging.getLogger("distributed_locks").addFilter(lambda record: "still runs" in record.msg and warned.set())
+
+            def revoke():
+                subprocess.run([DLOCK, "release", "--force", "--store", STORE, "a"], check=True, capture_output=True)
+
+            def lead(term):
+                {steps}
+                warned.wait()
+                campaign.stop()
+
+            campaign = locks.lead("a")
+            campaign.run(lead)
+        """)
+
+    def test_a_leader_that_never_looks_ends_its_process(self):
+        result = self.finish_leader("revoke()")
+        self.assertEqual(result.returncode, 80)
+        self.assertIn("the leader of 'a' has lost its term", result.stderr)
+
+    def test_a_look_a_stop_and_a_simulated_loss_never_do(self):
+        for steps in ("term.check(); revoke()", "term.wait_lost(0); revoke()", "campaign.stop()", "testing.simulate_loss(locks, 'a')"):
+            result = self.finish_leader(steps)
+            self.assertEqual(result.returncode, 0, (steps, result.stderr))
+
+    def test_only_a_synchronous_leader_is_given_five_seconds_from_its_loss(self):
+        self.patch("_operations.EXIT_SECONDS", EXIT_SECONDS)
+        for is_synchronous in (True, False):
+            request = TermRequest("a", {})
+            request.is_synchronous = is_synchronous
+            request.apply({"event": "held"})
+            self.assertFalse(request.is_ignored_after(100))
+            with mock.patch("distributed_locks._request.log_later"):
+                request.expire()
+            self.assertEqual([request.is_ignored_after(seconds) for seconds in (1, 4.5, 0.5)], [False, False, is_synchronous])

@@ -110,20 +110,6 @@ class DecoratorTests(LocksTest):
             action(*arguments)
         return caught
 
-    def test_a_decorator_above_that_of_a_task_queue_warns_once(self):
-        class Task:
-            def __call__(self):
-                pass
-
-            def method(self):
-                pass
-
-        for decorate in (self.locks.lock("a"), self.locks.once("a", slot="1")):
-            [warning] = self.warnings_of(decorate, Task())
-            self.assertRegex(warning, f"^{__file__}:.*directly above the 'def'")
-            for function in (print, Task().method, functools.partial(print), functools.cache(print)):
-                self.assertEqual(self.warnings_of(decorate, function), [])
-
     def test_a_result_whose_work_runs_after_the_release_warns_once(self):
         async def start_task():
             return asyncio.create_task(for_ever())

@@ -127,19 +127,18 @@ class Green:
         """)
 
     def test_greenlets_wait_for_a_loss_and_for_the_end_of_a_campaign(self):
-        """A campaign yields one term for each time as the leader. The first term is lost, and `stop` ends the second."""
+        """The first term is lost, and `stop` ends the second."""
         self.assert_prints(["False", "True", "True", "False"], """
             from distributed_locks.testing import simulate_loss
             campaign = locks.lead("a")
             terms = []
-            def lead():
-                for term in campaign:
-                    terms.append(term)
-                    print(term.wait_lost())
+            def lead(term):
+                terms.append(term)
+                print(term.wait_lost())
             def wait_for_terms(count):
                 while len(terms) < count:
                     time.sleep(0.01)
-            leader = threading.Thread(target=lead)
+            leader = threading.Thread(target=campaign.run, args=[lead])
             leader.start()
             wait_for_terms(1)
             print(terms[0].wait_lost(0.01))
@@ -165,6 +164,28 @@ class Green:
             while not threads:
                 time.sleep(0.01)
             print(threads == [threading.get_native_id()])
+        """)
+
+    def test_on_event_runs_in_a_greenlet(self):
+        self.assert_prints(["True"], """
+            threads = []
+            with Locks(STORE, dlock=DLOCK, on_event=lambda event: threads.append(threading.get_native_id())).lock("a"):
+                pass
+            while len(threads) < 2:
+                time.sleep(0.01)
+            print(threads == [threading.get_native_id()] * 2)
+        """)
+
+    def test_an_exit_from_a_signal_handler_fails_a_job_that_waits_in_the_hub(self):
+        self.assert_prints(["1"], """
+            def job():
+                green.spawn(os.kill, os.getpid(), signal.SIGTERM)
+                time.sleep(WAIT)
+            signal.signal(signal.SIGTERM, lambda *_: sys.exit(0))
+            try:
+                locks.once("a", slot=str(os.getpid())).run(job)
+            except SystemExit:
+                print(locks.status("a").last_run.exit_code)
         """)
 
 

@@ -33,7 +33,7 @@ from distributed_locks import (
 )
 from distributed_locks._status import status_from
 
-from .support import DLOCK, WAIT, LocksTest
+from .support import DLOCK, WAIT, LocksTest, lead_once
 
 KINDS = {
     AccessDeniedError: "denied",
@@ -54,7 +54,7 @@ class NameTests(unittest.TestCase):
     def test_a_star_imports_all_public_names(self) -> None:
         classes = [name for name, _ in inspect.getmembers(distributed_locks, inspect.isclass)]
         self.assertCountEqual(distributed_locks.__all__, classes)
-        self.assertEqual(testing.__all__, ["simulate_loss"])
+        self.assertEqual(testing.__all__, ["SimulatedStore", "isolated", "simulate_loss"])
 
     def test_the_package_declares_its_types(self) -> None:
         self.assertTrue(Path(distributed_locks.__file__).with_name("py.typed").exists())
@@ -70,7 +70,7 @@ class NameTests(unittest.TestCase):
         self.assertEqual(LockLostError("text").reason, "unknown")
 
     def test_parameters_can_be_passed_by_name(self) -> None:
-        inspect.signature(Locks).bind(url=None, dlock=None)
+        inspect.signature(Locks).bind(url=None, dlock=None, on_event=None)
         inspect.signature(LockLostError).bind(message="text", reason="revoked")
         inspect.signature(testing.simulate_loss).bind(locks=None, name="a")
         for takes_names in (Locks.lock, Locks.acquire, Locks.acquire_async, Locks.try_acquire, Locks.try_acquire_async):
@@ -123,17 +123,15 @@ class UseTests(LocksTest):
     def test_a_campaign_takes_a_ttl_and_its_terms_are_leases(self) -> None:
         campaign = self.locks.lead("a", ttl=WAIT)
         self.assertIsInstance(campaign, Campaign)
-        for term in campaign:
-            self.assertIsInstance(term, Lease)
-            break
+        self.assertIsInstance(lead_once(campaign, lambda term: term), Lease)
 
     def test_the_last_run_says_who_ran_the_job_and_when(self) -> None:
         scope = self.locks.once("a", slot="v1", label="report")
         self.assertIsInstance(scope, OnceScope)
-        with scope as run:
-            self.assertIsInstance(run, Run)
-            self.assertIsInstance(run, Lease)
-            self.assertEqual(self.rival.status("a").last_run.state, "running")
+        run, state = scope.run(lambda run: (run, self.rival.status("a").last_run.state))
+        self.assertIsInstance(run, Run)
+        self.assertIsInstance(run, Lease)
+        self.assertEqual(state, "running")
         last = self.rival.status("a").last_run
         self.assertIsInstance(last, LastRun)
         self.assertEqual((last.slot, last.label, last.pid), ("v1", "report", os.getpid()))
@@ -144,5 +142,4 @@ class UseTests(LocksTest):
     def test_each_period_of_the_calendar_has_its_length(self) -> None:
         lengths = {"hour": timedelta(hours=1), "day": timedelta(days=1), "week": timedelta(weeks=1)}
         for each, length in lengths.items():
-            with self.locks.once(each, each=each) as run:
-                self.assertEqual(run.period_end - run.period_start, length)
+            self.assertEqual(self.locks.once(each, each=each).run(lambda run: run.period_end - run.period_start), length)

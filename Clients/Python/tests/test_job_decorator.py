@@ -33,7 +33,7 @@ class JobDecoratorTests(LocksTest):
         with self.held_by_rival("a"):
             busy = send(1)
         self.assertEqual(send(2), 2)
-        done = send(3)
+        done = send(2)
         self.assertEqual(calls, [2])
         self.assertEqual((busy.reason, busy.failed, busy.last_run), ("busy", False, None))
         self.assertEqual((done.reason, done.failed, done.last_run.exit_code), ("already_done", False, 0))
@@ -80,7 +80,10 @@ class JobDecoratorTests(LocksTest):
         for options in ({}, {"each": "daily"}, {"each": "day", "slot": "1"}):
             self.assertRaisesRegex(InvalidRequestError, "each", self.locks.once("a", **options), print)
         for decorator in (self.locks.once, self.locks.lock):
-            self.assertRaisesRegex(InvalidRequestError, "takes a name, not a function", decorator, print)
+            with self.assertRaisesRegex(InvalidRequestError, "needs a name"):
+
+                @decorator
+                def work(): ...
 
     def test_a_failure_is_retried_at_least_once(self):
         job = self.locks.once("a", **AT_LEAST_ONCE)(lambda divisor: 1 // divisor)
@@ -114,9 +117,12 @@ class JobDecoratorTests(LocksTest):
             self.assertEqual(waiter.result(), "ran")
 
     def test_a_named_slot_waits_for_its_run(self):
-        with self.rival.once("a", slot="1"):
+        def migrate():
             waiter = self.threads.submit(self.locks.once("a", slot="1")(self.fail))
             self.wait_for_waiters("a", 1)
+            return [waiter]
+
+        [waiter] = self.rival.once("a", slot="1").run(migrate)
         self.assertEqual(waiter.result().last_run.exit_code, 0)
 
     def test_only_a_timeout_that_is_given_is_sent_and_limits_the_time_for_an_answer(self):

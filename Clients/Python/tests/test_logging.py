@@ -6,7 +6,7 @@ import threading
 from distributed_locks import LockLostError, LocksClosedError
 from distributed_locks._log import _MAX_MESSAGES, warn
 
-from .support import DLOCK, WAIT, LocksTest, log_handler, recorded_warnings, wait_for_warnings, wait_until
+from .support import DLOCK, WAIT, LocksTest, lead_once, log_handler, recorded_warnings, wait_for_warnings, wait_until
 
 
 class LoggingTests(LocksTest):
@@ -29,9 +29,7 @@ class LoggingTests(LocksTest):
 
     def test_terms_and_jobs_are_logged_as_information(self):
         with self.assertLogs("distributed_locks", "INFO") as logs:
-            for term in self.locks.lead("100%s"):
-                token = term.token
-                break
+            token = lead_once(self.locks.lead("100%s"))
             job = self.locks.once("job", slot="1")(lambda: None)
             job()
             job()
@@ -44,6 +42,15 @@ class LoggingTests(LocksTest):
         ]
         self.assertEqual([record.getMessage() for record in logs.records], expected)
         self.assertEqual([(record.levelname, record.msg) for record in logs.records], [("INFO", text) for text in expected])
+
+    def test_a_loss_is_logged_once_although_the_holder_does_not_look(self):
+        with recorded_warnings() as caught:
+            lease = self.locks.acquire("a")
+            self.revoke("a")
+            wait_until(lambda: caught)
+            self.kill_child()
+            self.assertRaises(LockLostError, lease.release)
+        self.assertEqual(caught, ["The lock 'a' was lost (revoked)."])
 
     def test_a_handler_that_waits_for_a_lock_delays_no_call_and_no_deadline(self):
         messages = []
@@ -60,7 +67,7 @@ class LoggingTests(LocksTest):
             lease._request.deadline = 0
             self.assertTrue(lease.wait_lost())
             self.assertRaises(LockLostError, lease.release)
-        self.assertEqual(messages, ["100 %s", "second"])
+        self.assertEqual(messages, ["100 %s", "second", "The lock 'a' was lost (expired)."])
 
     def test_a_handler_that_fails_gets_the_next_warning(self):
         messages = []

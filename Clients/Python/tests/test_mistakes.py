@@ -8,13 +8,12 @@ import errno
 import os
 import pickle
 import subprocess
-import sys
 from unittest import mock, skipIf
 
 from distributed_locks import DlockError, InvalidRequestError, LockError, Locks
 from distributed_locks._channel import Channel
 
-from .support import DLOCK, LocksTest, recorded_warnings
+from .support import DLOCK, LocksTest
 
 
 class ErrorTests(LocksTest):
@@ -52,6 +51,9 @@ class ErrorTests(LocksTest):
         self.assertIn('"hold_at_most" must', str(self.error_of(self.locks.acquire, "a", hold_at_most=0)))
         self.assertRegex(str(self.error_of(self.locks.acquire, "a", ttl="5m")), "ttl must .*'5m'")
 
+    def test_a_lock_is_no_condition(self):
+        self.assertRaisesRegex(InvalidRequestError, "try_acquire", bool, self.locks.lock("a", timeout=0))
+
     def test_a_wrong_url_is_blamed_on_its_source(self):
         message = str(self.error_of(self.open(DLOCK, "nonsense://x").acquire, "a"))
         self.assertIn("passed to Locks()", message)
@@ -74,16 +76,6 @@ class ErrorTests(LocksTest):
                 coroutine.send(None)
             self.assertEqual(caught.exception.kind, "unsupported")
         self.assert_becomes_free(["a", "b", "c"])
-
-
-class JobMistakeTests(LocksTest):
-    def test_an_exit_in_a_job_is_a_failure_and_warns_if_its_code_means_success(self):
-        for code, warnings in [(0, 1), (None, 1), (3, 0), ("failed", 0)]:
-            self.forget_warnings()
-            with recorded_warnings() as caught, self.assertRaises(SystemExit), self.locks.once(str(code), slot="1"):
-                sys.exit(code)
-            self.assertEqual(len(caught), warnings, code)
-            self.assertEqual(self.locks.status(str(code)).last_run.exit_code, 1)
 
 
 class StoreTests(LocksTest):

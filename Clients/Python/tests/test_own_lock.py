@@ -2,7 +2,7 @@
 
 import asyncio
 import os
-from contextlib import ExitStack, contextmanager
+from contextlib import AsyncExitStack, ExitStack, contextmanager
 from contextvars import copy_context
 from unittest import mock
 
@@ -15,15 +15,15 @@ from .test_asyncio import in_loop
 class OwnLockTests(LocksTest):
     def is_refused(self, outer_options, names="a", **options):
         """Whether a request for `names` fails, inside one block on "a" for each entry of `outer_options`."""
-        with ExitStack() as stack:
-            for outer in outer_options:
-                stack.enter_context(self.locks.lock("a", **outer))
-            try:
-                self.locks.acquire(names, **options).release()
-            except InvalidRequestError as error:
-                self.assertIn("not re-entrant", str(error))
-                self.assertIn("a" if names == "a" else b"a", error.names)
-                return True
+        if outer_options:
+            with self.locks.lock("a", **outer_options[0]):
+                return self.is_refused(outer_options[1:], names, **options)
+        try:
+            self.locks.acquire(names, **options).release()
+        except InvalidRequestError as error:
+            self.assertIn("not re-entrant", str(error))
+            self.assertIn("a" if names == "a" else b"a", error.names)
+            return True
         return False
 
     async def until_one_waits(self):
@@ -52,10 +52,10 @@ class OwnLockTests(LocksTest):
     def test_another_client_is_refused_only_on_the_same_store(self):
         with self.locks.lock("a"):
             self.assertRaises(InvalidRequestError, self.rival.acquire, "a")
-        with ExitStack() as stack:
-            for store in (self.store, self.store + "2"):
-                with mock.patch.dict(os.environ, DLOCK_STORE=store):
-                    stack.enter_context(stack.enter_context(Locks(dlock=DLOCK)).lock("a"))
+        with mock.patch.dict(os.environ, DLOCK_STORE=self.store), Locks(dlock=DLOCK) as first, first.lock("a"):
+            os.environ["DLOCK_STORE"] += "2"
+            with Locks(dlock=DLOCK) as second:
+                second.acquire("a").release()
 
     def test_a_thread_that_the_block_has_started_gets_its_turn(self):
         with self.locks.lock("a"):
@@ -115,6 +115,40 @@ class OwnLockTests(LocksTest):
         self.assertEqual(loop.run_until_complete(task), "granted")
         [warning] = caught
         self.assertRegex(warning, f"^{__file__}:.*a block around its event loop")
+
+
+class MovableBlockTests(LocksTest):
+    """Another thread or task can close an ExitStack, so a wait for its block can end."""
+
+    def close_when_one_waits(self, close):
+        self.wait_for_waiters("a", 1)
+        close()
+
+    def wrapped(self):
+        @contextmanager
+        def hold():
+            with self.locks.lock("a"):
+                yield
+
+        return hold()
+
+    def test_a_thread_waits_for_a_stack_that_it_has_passed_on(self):
+        for block in (self.locks.lock("a"), self.wrapped()):
+            stack = ExitStack()
+            stack.enter_context(block)
+            self.threads.submit(self.close_when_one_waits, stack.close)
+            self.locks.acquire("a").release()
+
+    @in_loop
+    async def test_so_does_a_task(self):
+        stack = AsyncExitStack()
+        await stack.enter_async_context(self.locks.lock("a"))
+        self.threads.submit(self.close_when_one_waits, lambda: asyncio.run(stack.aclose()))
+        await (await self.locks.acquire_async("a")).release_async()
+
+    def test_a_with_statement_is_seen_through_a_context_manager(self):
+        with self.wrapped():
+            self.assertRaisesRegex(InvalidRequestError, "enclosing block", self.locks.acquire, "a")
 
 
 class JobInOwnLockTests(LocksTest):

@@ -10,6 +10,8 @@ from pathlib import Path
 
 import distributed_locks
 
+from .support import LocksTest
+
 
 class PackageTests(unittest.TestCase):
     @unittest.skipIf(sys.version_info < (3, 10), "Python 3.9 cannot evaluate 'X | None'.")
@@ -28,3 +30,17 @@ class PackageTests(unittest.TestCase):
             imports[path.stem] = {node.module for node in nodes if isinstance(node, ast.ImportFrom) and node.level == 1}
         order = list(graphlib.TopologicalSorter(imports).static_order())
         self.assertLess(order.index("_scope"), order.index("_locks"))
+
+
+class ImportTests(LocksTest):
+    def test_synchronous_use_does_not_import_asyncio(self):
+        words = self.run_program("""
+            import distributed_locks.testing
+            with locks.lock("a") as lease:
+                lease.wait_lost(0.001)
+            locks.once("a", slot="1")(lambda: None)()
+            campaign = locks.lead("a")
+            campaign.run(lambda term: campaign.stop())
+            print("asyncio" in sys.modules)
+        """)
+        self.assertEqual(words, ["False"])

@@ -84,7 +84,7 @@ class RerunTests(LocksTest):
 
         job = self.locks.once("a", slot="1")
         self.assertRaisesRegex(InvalidRequestError, "rerun_async", job.rerun, for_ever)
-        self.assertRaisesRegex(InvalidRequestError, "needs an async", asyncio.run, job.rerun_async(print))
+        self.assertRaisesRegex(InvalidRequestError, "needs an 'async def'", asyncio.run, job.rerun_async(print))
         self.assertRaisesRegex(InvalidRequestError, "without calling it", job.rerun, None)
         self.assertRaisesRegex(InvalidRequestError, "generator", job.rerun, generator)
 

@@ -172,10 +172,12 @@ class StepTests(LocksTest):
         words = self.run_program("""
             import logging
             logging.basicConfig(stream=sys.stdout)  # A warning would add words.
+            logging.getLogger("distributed_locks").addFilter(lambda record: "The lock 'a' was lost" not in record.msg)
+            campaign = locks.lead("b")
             for request in (
                 lambda: locks.acquire("b").release(),
                 lambda: asyncio.run(locks.acquire_async("b")).release(),
-                lambda: next(iter(locks.lead("b"))),
+                lambda: campaign.run(lambda term: campaign.stop()),
             ):
                 lease = locks.acquire("a", timeout=WAIT)
                 is_untouched = take_over_input()

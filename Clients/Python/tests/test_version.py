@@ -14,8 +14,8 @@ from .support import DLOCK, LocksTest, exists, say_hello
 REMEDY = f"put dlock {__version__} or later on PATH"
 CALLS: list[Callable[[Locks], object]] = [
     lambda locks: locks.acquire("a"),
-    lambda locks: locks.once("a", slot="1").__enter__(),
-    lambda locks: next(iter(locks.lead("a"))),
+    lambda locks: locks.once("a", slot="1").run(print),
+    lambda locks: locks.lead("a").run(print),
     lambda locks: asyncio.run(locks.status_async("a")),
     lambda locks: locks.connect(),
 ]

@@ -11,7 +11,7 @@ from zoneinfo import ZoneInfo
 
 from typing_extensions import assert_type
 
-from distributed_locks import HoldRecord, Lease, Locks, OnceScope, PeriodRun, Run, Skipped
+from distributed_locks import HoldRecord, Lease, LockEvent, Locks, OnceScope, PeriodRun, Run, Skipped, testing
 
 locks = Locks()
 
@@ -94,12 +94,37 @@ async def reruns_of_a_changing_name(name: str) -> None:
     assert_type(locks.status(name).last_failure, HoldRecord | None)
 
 
-def blocks() -> OnceScope:
-    with locks.once("a", each="day") as run:
-        assert_type(run, PeriodRun | None)
-    with locks.once("a", slot="1") as slot_run:
-        assert_type(slot_run, Run | None)
+async def direct_runs(name: str) -> OnceScope:
+    assert_type(locks.once(name, each="day").run(bill, 1), int | Skipped)
+    assert_type(await locks.once(name, slot="1").run_async(migrate, count=1), int | Skipped)
+    locks.once(name, each="day").run(bill, "1")  # type: ignore[call-overload]
+    with locks.once(name, each="day"):  # type: ignore[attr-defined]
+        pass
     return locks.once("a", each="day")
+
+
+@locks.lock(lambda order: f"orders/{order}")
+def pay(order: int) -> int:
+    return order
+
+
+@locks.once(lambda tenant: f"invoices/{tenant}", each="day")
+def invoice(run: PeriodRun, tenant: str) -> datetime:
+    return run.period_start
+
+
+def names_from_arguments() -> None:
+    assert_type(pay(1), int)
+    assert_type(invoice("ada"), datetime | Skipped)
+
+
+def record(event: LockEvent) -> None:
+    assert_type(event.hold_seconds, float | None)
+
+
+def kit() -> None:
+    with testing.isolated(Locks(on_event=record)) as store:
+        assert_type(store, testing.SimulatedStore)
 
 
 def lead(term: Lease) -> None: ...
@@ -112,3 +137,6 @@ async def leaders() -> None:
     locks.lead("a").run(lead)
     await locks.lead("a").run_async(lead_async)
     await locks.lead("a").run_async(lead)  # type: ignore[arg-type]
+    locks.lead("a", restart="never")  # type: ignore[arg-type]
+    for _term in locks.lead("a"):  # type: ignore[attr-defined]
+        pass
