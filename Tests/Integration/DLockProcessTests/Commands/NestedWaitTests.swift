@@ -52,7 +52,7 @@ import Testing
     /// Holds `outer`, and runs `script` once `other` is held too.
     private func nest(_ outer: String, besides other: String, _ script: String) throws -> RunningProcess {
         let meet = "touch $0/\(outer); until [ -e $0/\(other) ]; do sleep 0.01; done"
-        return try tool.start("run", outer, "--", "sh", "-c", "\(meet); \(script)", tool.scratch.path)
+        return try tool.startShell("exec dlock run \(outer) -- sh -c '\(meet); \(script)' \(tool.scratch.path)")
     }
 
     @Test func `One command of a certain deadlock exits with 75, and the other one runs`() async throws {
