@@ -14,6 +14,8 @@ extension CommandRunner {
         let wasAskedToYield: Bool
         /// Whether the command was ended to make way for a waiter (`--replaceable`).
         let wasReplaced: Bool
+        /// Whether `dlock` was asked to end while the command ran.
+        let wasAskedToEnd: Bool
         /// The states of the leases at the end of a command that runs once, and whose end has yet to be recorded.
         let statesBeforeMark: [LeaseState]?
 
@@ -60,6 +62,7 @@ extension CommandRunner {
             wasOrdered: watch.hasOrdered,
             wasAskedToYield: launched?.wasNotified == true,
             wasReplaced: watch.hasMadeWay,
+            wasAskedToEnd: signals.hasBeenAskedToEnd,
             statesBeforeMark: marker == nil ? nil : leases.leases.map(\.state)
         )
     }

@@ -59,9 +59,12 @@ extension CommandRunner {
     }
 
     /// A command that got a signal to end has not done its work, even if it ended well.
+    func wasInterrupted(job end: CommandEnd) -> Bool {
+        end.wasOrdered || end.wasAskedToEnd || invocation.job.atLeastOnce && end.wasAskedToYield
+    }
+
     private func code(ofJob end: CommandEnd) -> Int32 {
-        let wasInterrupted = end.wasOrdered || signals.hasBeenAskedToEnd
-        return end.exit.exitCode == 0 && wasInterrupted ? DLockExit.lost : end.exit.exitCode
+        end.exit.exitCode == 0 && wasInterrupted(job: end) ? DLockExit.lost : end.exit.exitCode
     }
 
     /// Releases the locks, if any, and says that the slot has its run.

@@ -37,8 +37,9 @@ extension CommandRunner {
         // that can follow a launch.
         if let error = error as? OnceMarkError {
             await endRecord(recorder, as: error.exitCode == DLockExit.lost ? .lost : .ended(code: 0))
-        } else if let error = error as? ChildLaunchError, request.sequence.number != nil {
+        } else if let error = error as? ChildLaunchError, request.sequence.number != nil || marker != nil {
             // The `--sequence` number stays stored and turns lower ones away, so the history has to show this run.
+            // A job with a wrong PATH fails every night.
             await endRecord(recorder, as: .ended(code: error.exitCode))
         } else {
             warn(ofRecord: await recorder?.discard())

@@ -89,6 +89,9 @@ struct CommandRunner {
             let leases = try await acquire()
             return .ready(hold(leases), nil, await beginRecord(leases, asked))
         }
+        if await requester.nesting.parentBlocks(request, on: name, in: service) {
+            throw marker.insideOwnLock(of: "an enclosing dlock")
+        }
         switch try await marker.awaitTurn(jobWaitOptions, acquire: { try await acquire(after: $0) }) {
         case .done(let run, let leases):
             return .done(run, leases.map(hold))
@@ -160,6 +163,7 @@ struct CommandRunner {
         await endRecord(recorder, as: loss.map(HoldRecord.Outcome.init) ?? .ended(code: end.exit.exitCode))
         if release.isDeferred { _ = await signals.interrupting { await service.drain() } }
         guard loss == nil else { return (.exited(DLockExit.lost), .loss) }
+        if marker != nil, end.exit.exitCode == 0, wasInterrupted(job: end) { return (.exited(DLockExit.lost), .command) }
         return (end.exit, end.exit.wasEndedAtTerminal ? .interrupted : .command)
     }
 

@@ -59,6 +59,8 @@ extension OnceMarker {
         guard case .period(let period) = rerun else {
             // The user most likely means the last period, and this run would use up the present one.
             guard case .due = try await decide(note) else { return due }
+            // A failed attempt of at-least-once work has no mark.
+            if guarantee == .atLeastOnce, (try? await lock.lastFailure())?.slot == due.slotText { return due }
             throw LockError.invalid(
                 """
                 "\(lock.name)" has no run to repeat in the present period, from \(due.slotText); name the period with \
@@ -66,17 +68,26 @@ extension OnceMarker {
                 """
             )
         }
-        let last = OnceNote(note.bytes)
-        // A mark that this version cannot read may be that of a later period too.
-        var isLatest = last != nil || note.bytes.isEmpty
-        if case .period(let marked) = last?.run.slot { isLatest = marked <= period.start }
-        let past = dueRun(in: period, after: note, isMarked: isLatest)
+        let isPast = period.start < present
+        var past = dueRun(in: period, after: note, isMarked: mayReplace(note, by: period, isPast: isPast))
+        past.run.isOfPastPeriod = isPast
         guard period.start <= present else {
             throw LockError.invalid(
                 "the period of \"\(lock.name)\" from \(past.slotText) has not begun; the present one is from \(due.slotText)"
             )
         }
         return past
+    }
+
+    /// Whether the run of a given period becomes the last one.
+    private func mayReplace(_ note: LockNote, by period: JobPeriod, isPast: Bool) -> Bool {
+        // A mark that this version cannot read may be that of a later period.
+        guard let last = OnceNote(note.bytes) else { return note.bytes.isEmpty }
+        guard case .period(let marked) = last.run.slot else { return true }
+        // The mark of another zone or length may still count for the present, and the user may have forgotten `--zone`.
+        let own = schedule.withoutLead.period(at: marked)
+        let isOfThisSchedule = own?.start == marked && own?.end == last.periodEnd ?? own?.end
+        return marked <= period.start && (isOfThisSchedule || !isPast)
     }
 
     private func dueRun(in period: JobPeriod?, after note: LockNote, isMarked: Bool = true) -> DueRun {

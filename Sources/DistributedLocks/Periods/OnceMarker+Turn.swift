@@ -101,20 +101,16 @@ extension OnceMarker {
 
     /// The job would be skipped or wait for ever, and its enclosing work would pass for its run.
     private func checkNotInsideOwnLock() async throws {
-        let configuration = lock.service.configuration
-        let outer = (configuration.outerHolds + configuration.enclosingHolds).filter { $0.name == lock.name }
-        let holder: String
-        if HeldLeases.current.blocks(lock) {
-            holder = "this task"
-        } else if !outer.isEmpty, (try? await store.status(of: lock.name))?.blocks(lock.mode, through: outer) == true {
-            // Only the store knows: the hold may be in another store, or have ended while this process goes on.
-            holder = "an enclosing dlock"
-        } else {
-            return
-        }
-        throw LockError.invalid(
-            "the job \"\(lock.name)\" cannot run, since \(holder) holds its lock; take the lock only once"
-        )
+        let outer = lock.service.configuration.enclosingHolds.filter { $0.name == lock.name }
+        if HeldLeases.current.blocks(lock) { throw insideOwnLock(of: "this task") }
+        // Only the store knows: the hold may be in another store, or have ended while this process goes on.
+        guard !outer.isEmpty, let status = try? await store.status(of: lock.name) else { return }
+        if status.blocks(lock.mode, through: outer) { throw insideOwnLock(of: "an enclosing dlock") }
+    }
+
+    /// The error of a job whose lock is held around it.
+    package func insideOwnLock(of holder: String) -> LockError {
+        .invalid("the job \"\(lock.name)\" cannot run, since \(holder) holds its lock; take the lock only once")
     }
 
     /// Waits until the holder of the lock has shown that it lives, and returns `true`, or until it is gone.

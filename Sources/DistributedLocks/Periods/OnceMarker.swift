@@ -12,7 +12,7 @@ package struct OnceMarker: Sendable {
 
     /// The run that a slot needs.
     package struct DueRun: Sendable {
-        let run: OnceRun
+        var run: OnceRun
         /// The period that the work is told; `nil` for a named slot.
         package let period: JobPeriod?
         /// The end of the period as the mark has it.

@@ -98,7 +98,7 @@ extension OnceNote {
         guard lines.first.map(String.init) == Self.header.description else { return nil }
         var (slot, began, holder) = (OnceSlot?.none, UnixTime?.none, Holder())
         var (ended, code) = (UnixTime?.none, 0 as Int32)
-        var offset: Int32?
+        var (offset, isPast) = (Int32?.none, false)
         (owner, earlier) = (nil, [])
         for line in lines.dropFirst() {
             let word = Substring(line.utf8.prefix { $0 != UInt8(ascii: " ") })
@@ -107,6 +107,7 @@ extension OnceNote {
             case "period": slot = Int64(value).map { .period(UnixTime(microseconds: $0)) }
             case "period-end": periodEnd = Int64(value).map { UnixTime(microseconds: $0) }
             case "offset": offset = Int32(value)
+            case "past": isPast = true
             case "slot": slot = .named(value)
             case "began": began = Int64(value).map { UnixTime(microseconds: $0) }
             case "host": holder.host = value
@@ -125,6 +126,7 @@ extension OnceNote {
         run.end = ended.map { OnceRun.End(time: $0, code: code) }
         run.isInterrupted = owner != nil
         run.secondsFromUTC = Int64(offset ?? 0)
+        run.isOfPastPeriod = isPast
     }
 
     /// Whether a note is in a format that only newer versions of this package read.
@@ -137,6 +139,7 @@ extension OnceNote {
         var lines = [Self.header.description, run.slot.line, "began \(run.began.microseconds)"]
         if let periodEnd { lines.append("period-end \(periodEnd.microseconds)") }
         if run.secondsFromUTC != 0 { lines.append("offset \(run.secondsFromUTC)") }
+        if run.isOfPastPeriod { lines.append("past") }
         if let host = run.holder.host { lines.append("host \(Self.line(host))") }
         if let processID = run.holder.processID { lines.append("pid \(processID)") }
         if let label = run.holder.label { lines.append("label \(Self.line(label))") }

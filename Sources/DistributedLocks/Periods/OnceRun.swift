@@ -29,6 +29,8 @@ public struct OnceRun: Hashable, Sendable {
     package var isInterrupted = false
     /// Whether the run has another zone or start than the caller, and counts only because the work must not run twice.
     package var isOfFormerSchedule = false
+    /// Whether a user has asked for the run of a past period. It counts for no other one, whatever the schedule is.
+    var isOfPastPeriod = false
     /// The offset of the job's time zone at the start of its period.
     var secondsFromUTC: Int64 = 0
 

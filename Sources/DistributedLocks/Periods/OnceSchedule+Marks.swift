@@ -39,7 +39,8 @@ extension OnceSchedule {
         case shifted(JobPeriod)
         /// The period has another length, or the mark does not say when it ends.
         case otherLength
-        case namedSlot
+        /// A named slot, or the rerun of a past period.
+        case onlyItsOwn
     }
 
     /// Whether a slot needs a run: that of `scheduled`, or else the one at the time of the store.
@@ -65,7 +66,7 @@ extension OnceSchedule {
         let period = scheduled.period
         if last.run.slot.covers(.period(period.start)) { return true }
         switch origin(of: last, beside: period) {
-        case .thisSchedule, .namedSlot:
+        case .thisSchedule, .onlyItsOwn:
             return false
         case .otherLength:
             return hasBegun(last, in: period)
@@ -80,7 +81,7 @@ extension OnceSchedule {
     private func countedRun(of last: OnceNote, forStartAt time: UnixTime, _ guarantee: OnceGuarantee) -> OnceRun? {
         guard let period = period(at: time) else { return nil }
         switch origin(of: last, beside: period) {
-        case .thisSchedule, .namedSlot:
+        case .thisSchedule, .onlyItsOwn:
             return nil
         case .otherLength:
             return hasBegun(last, in: period) ? last.run : nil
@@ -99,7 +100,7 @@ extension OnceSchedule {
     }
 
     private func origin(of last: OnceNote, beside period: JobPeriod) -> Origin {
-        guard case .period = last.run.slot else { return .namedSlot }
+        guard case .period = last.run.slot, !last.run.isOfPastPeriod else { return .onlyItsOwn }
         guard let marked = last.period else { return .otherLength }
         if withoutLead.period(at: marked.start) == marked { return .thisSchedule }
         return marked.isAboutAsLong(as: period) ? .shifted(marked) : .otherLength

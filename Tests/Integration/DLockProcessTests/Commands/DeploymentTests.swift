@@ -86,7 +86,7 @@ import Testing
             """
         let lines = try await tool.shell(script).output.split(separator: "\n")
         try #require(lines.count == 4, "\(lines)")
-        #expect(lines[0].split(separator: " ") == ["START", "WAIT", "DURATION", "OUTCOME", "TOKEN", "HOLDER"])
+        #expect(lines[0].split(separator: " ") == ["START", "FOR", "WAIT", "DURATION", "OUTCOME", "TOKEN", "HOLDER"])
         for (line, outcome) in zip(lines.dropFirst(), ["exit code 3", "exit code 0", "lost the lock"]) {
             #expect(line.contains(outcome) && line.contains(" (user ") && !line.contains("\u{1B}"), "\(line)")
         }

@@ -78,7 +78,7 @@ import Testing
 
     @Test func `A job inside its own lock fails, also with --quiet`() async throws {
         let job = "dlock run --quiet --slot v1 x --"
-        for outer in [job, "dlock run x --"] {
+        for outer in [job, "dlock run x --", "exec 9>>\(tool.scratch.file("handle")); dlock hold --fd 9 x &&"] {
             let inner = try await tool.shell("\(outer) \(job) echo ran")
             #expect(inner.exitCode == 64 && inner.output == "")
             #expect(inner.errors.contains("an enclosing dlock holds its lock"), "\(inner)")
@@ -253,7 +253,7 @@ import Testing
         let run = try tool.start("run", "--slot", "a", "--at-least-once", "nightly", "--", "sh", "-c", script)
         try await run.waitForOutput("up")
         run.signal(SIGTERM)
-        #expect(try await run.finished().exitCode == 0)
+        #expect(try await run.finished().exitCode == 80)
         let next = try await tool.run("run", "--slot", "a", "--at-least-once", "nightly", "--", "echo", "ran")
         #expect(next.output == "ran\n")
     }
@@ -270,7 +270,8 @@ import Testing
     }
 
     @Test func `A command that cannot be executed has had no run`() async throws {
-        #expect(try await tool.run("run", "--slot", "a", "nightly", "--", "no-such-command").exitCode == 127)
+        #expect(try await tool.run("run", "--slot", "a", "--record", "nightly", "--", "no-such-command").exitCode == 127)
+        #expect(try await tool.run("status", "nightly").output.contains("exit code 127"))
         #expect(try await tool.run("run", "--slot", "a", "nightly", "--", "echo", "ran").output == "ran\n")
     }
 

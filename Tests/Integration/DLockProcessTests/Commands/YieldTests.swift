@@ -22,7 +22,7 @@ import Testing
             try await first.waitForOutput("up")
             #expect(try await tool.run(job + ["echo", "ran"]).output == "ran\n")
             let end = try await first.finished()
-            #expect(end.exitCode == 0 && end.errors.contains("is not marked as done"), "\(end)")
+            #expect(end.exitCode == 80 && end.errors.contains("is not marked as done"), "\(end)")
             #expect(try await tool.run(job + ["echo", "ran"]).output == "")
         }
     }

@@ -52,6 +52,19 @@ import Testing
         #expect(history.map(\.outcome) == [1, 0, 0, 0].map { .ended(code: $0) })
     }
 
+    @Test(arguments: [OnceGuarantee.atMostOnce, .atLeastOnce])
+    func `A repeat without the job's zone does not use up tonight's run`(_ guarantee: OnceGuarantee) async throws {
+        await #expect(throws: BodyError.self) { try await bill(guarantee, fails: true) }
+        try await scene.advance(to: "2027-01-08T09:00:00+01:00")
+        try await server.lock.rerun(each: .day, period: "2027-01-07", guarantee: guarantee) { _, _ in }
+        #expect(try await bill(guarantee) == .ran(8))
+    }
+
+    @Test func `A failed at-least-once attempt is a run to repeat`() async throws {
+        await #expect(throws: BodyError.self) { try await bill(.atLeastOnce, fails: true) }
+        #expect(try await rerun(nil, .atLeastOnce) == 7)
+    }
+
     @Test func `A past period leaves the mark of a later one alone, and a future one is refused`() async throws {
         #expect(try await bill() == .ran(7))
         let mark = try await server.lock.lastRun()
