@@ -30,7 +30,7 @@ public struct DLock: AsyncParsableCommand {
               74        standard output cannot be written
               75        the lock is still held, a deadlock, or a superseded --sequence
               77        the store denies access
-              80        the lock was lost, --hold-at-most has passed, or a job's run was interrupted
+              80        the lock was lost, --hold-at-most has passed, or a job was cut off
               126, 127  the command cannot be executed, or found
             """,
         version: VersionText.text(commit: dlock_built_commit()),

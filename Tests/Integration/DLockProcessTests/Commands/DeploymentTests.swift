@@ -107,16 +107,16 @@ import Testing
         #expect(try await waiter.finished().exitCode == 0)
     }
 
-    /// `--slot a` runs a job only once. When the first waiter begins it, the second must exit and not wait for its end.
-    @Test func `A start leaves the queue when its slot runs elsewhere`() async throws {
+    /// A job runs only once in its period. When the first waiter begins it, the second must exit and not wait for its end.
+    @Test func `A start leaves the queue when its period runs elsewhere`() async throws {
         let tool = CommandLineTool()
-        let (other, first) = (try await tool.hold("job"), try tool.request("job", ["--slot", "a"]))
+        let (other, first) = (try await tool.hold("job"), try tool.request("job", ["--once-per", "1000d"]))
         try await tool.waitUntil("job", waiters: 1)
-        let second = try tool.request("job", ["--slot", "a"])
+        let second = try tool.request("job", ["--once-per", "1000d"])
         try await tool.waitUntil("job", waiters: 2)
         other.send()
         let end = try await second.finished()
-        #expect(end.exitCode == 0 && end.errors.contains("is still running for a"))
+        #expect(end.exitCode == 0 && end.errors.contains("is still running for the period"))
         first.send()
         #expect(try await first.finished().exitCode == 0)
     }
