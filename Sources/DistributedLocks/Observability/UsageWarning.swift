@@ -7,13 +7,14 @@ package enum UsageWarning: Hashable, Sendable {
     /// An at-most-once job is skipped for a run of its former schedule.
     case skippedForFormerSchedule(LockName)
     /// An at-most-once job is skipped, and the run of its period has failed.
-    case skippedForFailedRun(LockName, OnceRun)
+    case skippedForFailedRun(LockName, slot: String, failure: String)
     /// The history may lack an attempt of a job, or its end.
     case attemptNotRecorded(LockName, reason: String)
 
     var name: LockName {
         switch self {
-        case .waitsForEnclosingHold(let name), .skippedForFormerSchedule(let name), .skippedForFailedRun(let name, _),
+        case .waitsForEnclosingHold(let name), .skippedForFormerSchedule(let name),
+            .skippedForFailedRun(let name, _, _),
             .attemptNotRecorded(let name, _):
             name
         }
@@ -28,9 +29,9 @@ extension UsageWarning: CustomStringConvertible {
             an enclosing dlock holds "\(name)" until its command ends, so this request may wait forever; take the \
             lock only once
             """
-        case .skippedForFailedRun(let name, let run):
+        case .skippedForFailedRun(let name, let slot, let failure):
             """
-            the job "\(name)" is skipped, though its run for \(printable(run.slotText)) has \(run.failureText); repeat \
+            the job "\(name)" is skipped, though its run for \(slot) has \(failure); repeat \
             it with rerun, or make the job run at least once
             """
         case .attemptNotRecorded(let name, let reason):
@@ -50,7 +51,7 @@ package final class GivenWarnings: Sendable {
         case enclosingHold
         /// Each job can lose a run, so each gets its warning.
         case formerSchedule(LockName)
-        case failedRun(LockName, OnceSlot)
+        case failedRun(LockName, slot: String)
         case history(LockName)
     }
 
@@ -77,7 +78,7 @@ package final class GivenWarnings: Sendable {
         switch warning {
         case .waitsForEnclosingHold: .enclosingHold
         case .skippedForFormerSchedule(let name): .formerSchedule(name)
-        case .skippedForFailedRun(let name, let run): .failedRun(name, run.slot)
+        case .skippedForFailedRun(let name, let slot, _): .failedRun(name, slot: slot)
         case .attemptNotRecorded(let name, _): .history(name)
         }
     }

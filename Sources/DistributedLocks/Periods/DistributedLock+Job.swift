@@ -33,7 +33,9 @@ extension DistributedLock {
             guard run.hasFailed else { return .done(run) }
             if marker.reportsOnlySuccess { throw JobFailedError(name: name, run: run) }
             // A service has logged the failure where it happened.
-            if marker.scheduledRun == nil { service.warnOnce(.skippedForFailedRun(name, run)) }
+            if marker.scheduledRun == nil {
+                service.warnOnce(.skippedForFailedRun(name, slot: run.slotText, failure: run.failureText))
+            }
             return .done(run)
         }
     }

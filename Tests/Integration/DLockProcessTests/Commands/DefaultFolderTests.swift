@@ -106,7 +106,7 @@ struct DefaultFolderTests {
     private static let jobs = """
         jobs() {
             /tmp/dlock run --store local --quiet --slot june invoices -- echo invoices
-            /tmp/dlock run --store local --quiet --sequence "$1" deploy -- echo "$1"
+            /tmp/dlock run --store local --quiet --sequence "$1" deploy -- echo "$1" || echo "$1: $?"
         }
         """
 
@@ -119,7 +119,7 @@ struct DefaultFolderTests {
     @Test func `Root's jobs and sequences survive a reboot`() async throws {
         let reboot = "mount -t tmpfs -o mode=755 none /run"
         let finished = try await run(Self.asRoot, Self.jobs, "jobs 412", reboot, "jobs 411; jobs 413")
-        #expect(finished.output == "invoices\n412\n413\n" && finished.exitCode == 0, "\(finished)")
+        #expect(finished.output == "invoices\n412\n411: 75\n413\n" && finished.exitCode == 0, "\(finished)")
     }
 
     @Test func `The status and the history show root's notes right after a reboot`() async throws {

@@ -43,7 +43,7 @@ import Testing
             let plain = try tool.start("run", "preview", "true")
             try await tool.waitUntil("preview", waiters: 1)
             let older = try await start(tool, "echo ran", "--sequence=411").finished()
-            #expect(older.exitCode == 0 && older.output == "", "\(older)")
+            #expect(older.exitCode == 75 && older.output == "", "\(older)")
             #expect(try await tool.run("run", "--wait=500ms", "preview", "echo", "ran").output == "")
 
             #expect(try await start(tool, "echo ran", "--sequence=413").finished().output == "ran\n")

@@ -93,7 +93,7 @@ enum RedisFlaw: String, CaseIterable {
         case .deaf: 63
         case .noHandOver: 89
         case .forgottenGrant: 78
-        case .forgetfulToken: 213
+        case .forgetfulToken: 214
         case .revivingRenewal: 72
         default: 0
         }

@@ -59,7 +59,7 @@ enum ZooKeeperFlaw: String, CaseIterable {
     /// seed.
     var firstSeed: UInt64 {
         switch self {
-        case .carriesOn, .tellsNoLoss: 6
+        case .carriesOn, .tellsNoLoss, .keepsForEver: 6
         case .tokenBeginsAnew, .persistentNodes: 1
         case .forgetsDisconnected: 8
         case .mixesReplies: 16
@@ -67,9 +67,9 @@ enum ZooKeeperFlaw: String, CaseIterable {
         case .slowClock: 10
         case .withdrawsOnce: 12
         case .lateDeadline: 56
-        case .repeatsLostCreation: 129
-        case .deadlineFromArrival: 325
-        case .answersAlone: 235
+        case .repeatsLostCreation: 156
+        case .deadlineFromArrival: 396
+        case .answersAlone: 258
         case .ignoresMoves: 1_589
         default: 0
         }
