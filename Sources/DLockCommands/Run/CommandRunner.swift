@@ -163,7 +163,9 @@ struct CommandRunner {
         await endRecord(recorder, as: loss.map(HoldRecord.Outcome.init) ?? .ended(code: end.exit.exitCode))
         if release.isDeferred { _ = await signals.interrupting { await service.drain() } }
         guard loss == nil else { return (.exited(DLockExit.lost), .loss) }
-        if marker != nil, end.exit.exitCode == 0, wasInterrupted(job: end) { return (.exited(DLockExit.lost), .command) }
+        if marker != nil, end.exit.exitCode == 0, wasInterrupted(job: end) {
+            return (.exited(DLockExit.lost), .command)
+        }
         return (end.exit, end.exit.wasEndedAtTerminal ? .interrupted : .command)
     }
 

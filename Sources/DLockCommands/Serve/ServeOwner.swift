@@ -28,7 +28,8 @@ struct ServeOwner: Sendable {
     /// Whether the owner's end also ends a container: it is PID 1, or the child of a shell or init that is.
     var endsContainer: Bool {
         guard let processID else { return false }
-        return processID == 1 || SmallFile.systemText("/proc/\(processID)/status").split(separator: "\n").contains("PPid:\t1")
+        return processID == 1
+            || SmallFile.systemText("/proc/\(processID)/status").split(separator: "\n").contains("PPid:\t1")
     }
 
     /// The name of the owner's script or program, as the default label of its locks; empty if it is unknown.

@@ -29,8 +29,6 @@ final class ServeSession: Sendable {
     /// The ids of the holds that may have no timer yet.
     private let youngHolds = Mutex<[Int64]>([])
     private let running = BackgroundTasks()
-    /// When the last deferred release takes effect.
-    private let deferralEnd = Mutex<LeaseClock.Instant?>(nil)
 
     /// The kernel ends the other processes of a container, and Node its last file operations, well within this time.
     private static let deferral = Duration.seconds(1)
@@ -76,8 +74,7 @@ final class ServeSession: Sendable {
             open(id) { try await ServedQuery(id: id, session: self).connect(timeout: timeout) }
         case .simulate(let id, let request):
             open(id) { try await self.simulate(request, as: id) }
-        case .release(let id, let outcome, let isDeferred):
-            if isDeferred { deferRelease(of: id) }
+        case .release(let id, let outcome):
             release(id, outcome)
         case .clock(let seconds):
             ownerClock.withLock { $0.report(seconds, at: clock.now) }
@@ -92,11 +89,13 @@ final class ServeSession: Sendable {
         closing.open(())
         // End the newest first: newer requests tend to wait for older ones, and need not be granted on the way out.
         let ids = requests.withLock { $0.keys.sorted(by: >) }
-        if defersReleases { ids.forEach(deferRelease) }
+        let deferred = defersReleases ? requests.withLock { $0.values.compactMap(\.hold) } : []
+        let end = clock.now.advanced(by: Self.deferral)
+        for hold in deferred { hold.keep(until: end) }
         for id in ids { release(id, nil) }
         try? await running.idle.value()
         // Such a store frees the locks when the service closes. If this process is killed first, its session expires.
-        if !service.capabilities.releasesLater, let end = deferralEnd.withLock({ $0 }) {
+        if !service.capabilities.releasesLater, !deferred.isEmpty {
             try? await clock.sleep(until: end)
         }
         timers.close()
@@ -133,14 +132,6 @@ final class ServeSession: Sendable {
         // A test goes on at the answer, and must know of a loss by then.
         for request in requests.withLock({ Array($0.values) }) { request.hold?.update() }
         return .ended(id: id, nil)
-    }
-
-    /// Call it before the release.
-    private func deferRelease(of id: Int64) {
-        guard let hold = requests.withLock({ $0[id] })?.hold else { return }
-        let end = clock.now.advanced(by: Self.deferral)
-        deferralEnd.withLock { $0 = end }
-        hold.keep(until: end)
     }
 
     private func release(_ id: Int64, _ outcome: RunOutcome?) {

@@ -48,7 +48,9 @@ struct ServeFailure: Equatable, Sendable {
     /// `name` is that of a request which is refused while other names are still served.
     static func tooManyRequests(limit: Int, for name: LockName? = nil) -> Self {
         let text =
-            name.map { "\(limit) requests are open, so \"\($0)\" gets no further one; give its waiters a shorter timeout" }
+            name.map {
+                "\(limit) requests are open, so \"\($0)\" gets no further one; give its waiters a shorter timeout"
+            }
             ?? "at most \(limit) requests can be open; release some locks first"
         var failure = Self(LockError.invalid(text))
         failure.reason = "too_many_requests"

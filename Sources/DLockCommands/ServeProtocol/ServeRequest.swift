@@ -13,9 +13,8 @@ enum ServeRequest: Sendable {
     case status(id: Int64, LockName)
     case history(id: Int64, LockName)
     case connect(id: Int64, timeout: Duration?)
-    /// Ends the open request `id`, whether it waits or holds. For `once`, the outcome says how the job went. A deferred
-    /// release frees its locks a moment later.
-    case release(id: Int64, RunOutcome?, isDeferred: Bool = false)
+    /// Ends the open request `id`, whether it waits or holds. For `once`, the outcome says how the job went.
+    case release(id: Int64, RunOutcome?)
     case simulate(id: Int64, SimulationRequest)
     /// A reading of the owner's clock, in seconds. Deadlines are reported on that clock.
     case clock(Double)
@@ -76,7 +75,7 @@ enum ServeRequest: Sendable {
         case .status: return try .status(id: open(), fields.singleName())
         case .history: return try .history(id: open(), fields.singleName())
         case .connect: return try .connect(id: open(), timeout: fields.duration("timeout_seconds"))
-        case .release: return try .release(id: fields.id(), fields.outcome(), isDeferred: fields.flag("deferred") ?? false)
+        case .release: return try .release(id: fields.id(), fields.outcome())
         case .simulate: return try .simulate(id: open(), SimulationRequest(&fields))
         case .clock: return try .clock(fields.clock())
         }

@@ -34,7 +34,9 @@ final class LeaseLog: Sendable {
         if isNewCause, let onFailingRenewal {
             let cause = error?.description ?? "the store does not answer"
             let rest = now.duration(to: expiry).shortText
-            onFailingRenewal("the renewal of \"\(record.claim.name)\" is failing, and its lease ends in \(rest): \(cause)")
+            onFailingRenewal(
+                "the renewal of \"\(record.claim.name)\" is failing, and its lease ends in \(rest): \(cause)"
+            )
         }
         logger.log(
             level: isNewCause ? .warning : .debug,

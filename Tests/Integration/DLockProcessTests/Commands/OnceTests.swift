@@ -270,7 +270,9 @@ import Testing
     }
 
     @Test func `A command that cannot be executed has had no run`() async throws {
-        #expect(try await tool.run("run", "--slot", "a", "--record", "nightly", "--", "no-such-command").exitCode == 127)
+        #expect(
+            try await tool.run("run", "--slot", "a", "--record", "nightly", "--", "no-such-command").exitCode == 127
+        )
         #expect(try await tool.run("status", "nightly").output.contains("exit code 127"))
         #expect(try await tool.run("run", "--slot", "a", "nightly", "--", "echo", "ran").output == "ran\n")
     }

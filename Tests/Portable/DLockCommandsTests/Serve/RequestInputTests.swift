@@ -86,7 +86,7 @@
                     return isPaused.withLock { $0 }
                 },
                 receive: { [self] request in
-                    guard case .release(let id, _, _) = request else { return }
+                    guard case .release(let id, _) = request else { return }
                     received.withLock { $0.append(Int(id)) }
                 }
             )

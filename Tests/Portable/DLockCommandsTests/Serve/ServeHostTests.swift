@@ -6,24 +6,22 @@ import Testing
 
 /// What `dlock serve` does for the program that hosts a client: its exit, its load, its log and its tests.
 struct ServeHostTests {
-    @Test(arguments: [false, true])
-    func `A deferred release frees the lock a second later, also after the session has closed`(_ closes: Bool)
-        async throws
-    {
+    @Test func `At the end of a container, the store frees the locks a second later`() async throws {
         let scene = ServeScene()
         scene.acquire(1, #""names":["a"],"one_of":["x"]"#)
         scene.once(2, #""slot":"v1""#)
         for id: Int64 in [1, 2] { #expect(await scene.reaches("held", for: id)) }
         // A close would also close the store of the rival.
-        if closes { try scene.store.inject(.stalledReply, .stalledReply, .stalledReply, into: .releaseLater) }
-        let closing = closes ? Task { await scene.session.close(defersReleases: true) } : nil
-        for id in [1, 2] where !closes { scene.send(#"{"op":"release","id":\#(id),"deferred":true}"#) }
+        try scene.store.keepInjecting(.stalledReply, into: [.releaseLater])
+        let closing = Task { await scene.session.close(defersReleases: true) }
+        await scene.clock.advance(by: .zero)
         await scene.clock.advance(by: .milliseconds(999))
         for name in ["a", "a:pool:x", "job"] { #expect(try await scene.holders(of: name).count == 1, "\(name)") }
         await scene.clock.advance(by: .milliseconds(2))
         for name in ["a:pool:x", "job"] { #expect(try await scene.holders(of: name).isEmpty, "\(name)") }
+        scene.store.heal()
         scene.store.resume()
-        await (closing ?? Task { await scene.session.close() }).value
+        await closing.value
     }
 
     @Test func `The waiters of one name leave a part of the limit to other names`() async throws {
@@ -71,7 +69,8 @@ struct ServeHostTests {
         await scene.session.close()
     }
 
-    @Test func `A simulated holder fails each wait at once, and a simulated loss comes before its answer`() async throws {
+    @Test func `A simulated holder fails each wait at once, and a simulated loss comes before its answer`() async throws
+    {
         let scene = ServeScene(simulates: true)
         await simulate(1, #""action":"busy","names":["a"]"#, in: scene)
         scene.acquire(2)

@@ -63,7 +63,7 @@ extension FuzzTarget {
         case .status(let id, let name): "status \(id) \(name)"
         case .history(let id, let name): "history \(id) \(name)"
         case .connect(let id, _): "connect \(id)"
-        case .release(let id, _, _): "release \(id)"
+        case .release(let id, _): "release \(id)"
         case .simulate(let id, let request): "simulate \(id) \(request)"
         case .clock(let seconds): "clock \(seconds)"
         case .bad(_, let message): message
