@@ -51,7 +51,6 @@ class CeleryDecoratorTest(ProgramTests, BrokerTest):
         """)
         self.start_celery("jobs", "--concurrency=1", "--without-mingle")
         self.expect_results([self.start(*command)], ["job of orders", "skipped: already_done", "locked orders", "job of stock"])
-        self.assertNotIn(WRONG_ORDER, self.worker.output())
 
 
 class DecoratorTest(ProgramTests, HostTest):
@@ -76,20 +75,23 @@ class DecoratorTest(ProgramTests, HostTest):
         """)
         program = self.start(*command)
         self.expect_results([program], ["report to sales", "skipped: already_done"])
-        self.assertNotIn(WRONG_ORDER, program.output())
 
-    def test_a_decorator_above_that_of_celery_or_apscheduler_warns(self):
+    def test_a_decorator_above_a_task_or_a_route_is_refused(self):
         decorators = [
-            ("from celery import Celery", "Celery().task"),
+            ("from celery import Celery; app = Celery()", "app.task"),
             ("from apscheduler.schedulers.background import *; scheduler = BackgroundScheduler()", "scheduler.scheduled_job('date')"),
+            ("from fastapi import APIRouter; router = APIRouter()", "router.post('/report')"),
         ]
         for start, decorator in decorators:
             command = self.save_program(f"""
                 {start}
 
-                @locks.once(NAME, slot="1")
-                @{decorator}
-                def report(): ...
+                try:
+                    @locks.once(NAME, slot="1")
+                    @{decorator}
+                    def report(): ...
+                except InvalidRequestError as error:
+                    print(error)
             """)
             self.assertIn(WRONG_ORDER, self.run_to_end(*command).output())
 
@@ -104,7 +106,7 @@ class DecoratorTest(ProgramTests, HostTest):
             async def job(run: Run, amount: Decimal): ...
 
             @app.post("/locked")
-            @locks.lock(NAME)
+            @locks.lock(lambda amount: f"{NAME}/{amount}")
             def locked(amount: Decimal): ...
 
             for path in app.openapi()["paths"].values():

@@ -32,6 +32,8 @@ worker=(venv/bin/python worker.py "$store")
 "${pip[@]}" install --no-index "$packages"/*.whl
 # The wheel brings dlock.
 expect 0 'wrote the balance 30' without_dlock "${worker[@]}"
+# The module runs that dlock.
+expect 0 free without_dlock venv/bin/python -m distributed_locks status --store "$store" nothing
 "${pip[@]}" uninstall --yes swift-distributed-locks
 
 # pip takes this wheel only for musl, unless it is told the platform.

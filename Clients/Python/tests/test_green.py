@@ -176,12 +176,12 @@ class Green:
             print(threads == [threading.get_native_id()] * 2)
         """)
 
-    def test_an_exit_from_a_signal_handler_fails_a_job_that_waits_in_the_hub(self):
+    def test_an_exit_that_the_hub_throws_into_a_job_is_a_failure(self):
+        """`gevent.signal_handler` runs its handler in a new greenlet, as this test does."""
         self.assert_prints(["1"], """
             def job():
-                green.spawn(os.kill, os.getpid(), signal.SIGTERM)
+                green.spawn(sys.exit, 0)
                 time.sleep(WAIT)
-            signal.signal(signal.SIGTERM, lambda *_: sys.exit(0))
             try:
                 locks.once("a", slot=str(os.getpid())).run(job)
             except SystemExit:
