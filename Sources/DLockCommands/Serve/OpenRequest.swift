@@ -1,3 +1,4 @@
+import DistributedLocks
 import Synchronization
 
 /// A request of `dlock serve`, from its line to its event `ended`. It has a task while it waits, and a hold once its
