@@ -43,6 +43,9 @@ class TestingPageTests(PageTests, HostTest):
         self.wait_until("the end of the faulty example", program.has_ended)
         self.expect(program.popen.returncode != 0 and "AssertionError" in program.output(), "The example has missed a fault.")
 
+    # These examples need no named store: `run_example` and the next test check that instead.
+    test_the_reader_has_named_a_store_before_an_example_needs_one = None
+
     @runs(KIT, "python", "js")
     def test_each_test_gets_an_empty_store_although_none_is_named(self, language):
         del self.environment["DLOCK_STORE"]
