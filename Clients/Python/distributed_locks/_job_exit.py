@@ -21,7 +21,7 @@ def is_successful_exit(raised: BaseException | None) -> bool:
 
 def _comes_from_signal(raised: BaseException) -> bool:
     frames = [frame for frame, _ in traceback.walk_tb(raised.__traceback__)]
-    if isinstance(raised, SystemExit) and any(map(_is_of_hub, frames)):
+    if isinstance(raised, SystemExit) and (any(map(_is_of_hub, frames)) or _has_interrupted_loop(raised, frames)):
         return True
     return any(map(_is_handler, frames[1:], frames))
 
@@ -37,3 +37,12 @@ def _is_handler(frame: FrameType, previous: FrameType) -> bool:
 def _is_of_hub(frame: FrameType) -> bool:
     """gevent and eventlet run handlers in their hub, which throws the exit into a greenlet that waits."""
     return str(frame.f_globals.get("__name__")).partition(".")[0] in ("gevent", "eventlet")
+
+
+def _has_interrupted_loop(raised: SystemExit, frames: list[FrameType]) -> bool:
+    """An asyncio handler is a plain callback, which may start a task. So only the exit of the loop's main task is the job's own."""
+    calls = {frame.f_code.co_name: frame for frame in frames if frame.f_globals.get("__name__") == "asyncio.base_events"}
+    if "run_forever" not in calls:
+        return False
+    main = calls["run_until_complete"].f_locals.get("future") if "run_until_complete" in calls else None
+    return main is None or not main.done() or main.cancelled() or main.exception() is not raised

@@ -258,6 +258,28 @@ class ExitTests(LocksTest):
         with recorded_warnings():
             self.assertRaises(LockLostError, self.locks.once("a", slot="1").run, job)
 
+    def test_an_exit_in_an_event_loop_of_the_job_is_a_success_only_from_its_main_task(self):
+        tasks = []
+
+        async def leave():
+            sys.exit(0)
+
+        async def work(handler):
+            asyncio.get_running_loop().add_signal_handler(signal.SIGUSR1, handler)
+            signal.raise_signal(signal.SIGUSR1)
+            await asyncio.sleep(WAIT)
+
+        self.addCleanup(signal.signal, signal.SIGUSR1, signal.getsignal(signal.SIGUSR1))
+        cases = [
+            ("main", leave(), 0),
+            ("handler", work(sys.exit), 1),
+            ("task", work(lambda: tasks.append(asyncio.create_task(leave()))), 1),
+        ]
+        for name, main, recorded in cases:
+            self.assertRaises(SystemExit, self.locks.once(name, slot="1").run, asyncio.run, main)
+            self.assertEqual(self.locks.status(name).last_run.exit_code, recorded, name)
+        self.assertIsInstance(tasks[0].exception(), SystemExit)
+
     def test_an_exit_that_a_signal_has_caused_is_a_failure(self):
         def replace_itself(number, frame):
             signal.signal(number, signal.SIG_IGN)
