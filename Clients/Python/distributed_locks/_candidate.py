@@ -34,6 +34,7 @@ class Election:
             raise InvalidRequestError("restart must be 'on_loss' or 'always'.")
         self.restarts = restart == "always"
         self.client = client
+        self.is_of_test = client._program.is_simulation
         self.name = name
         self._options = options
         self.is_stopped = False
@@ -137,8 +138,10 @@ class Candidate:
 
     @property
     def _is_client_closed(self) -> bool:
-        """A campaign that a test has begun on a simulated store must not go on in the real one."""
+        """A campaign that a test has begun on a simulated store must not go on in the real one, even if its thread starts late."""
         client = self._election.client
+        if self._election.is_of_test and not client._program.is_simulation:
+            return True
         return client._closed or (self._program.is_simulation and client._program is not self._program)
 
     @property

@@ -95,6 +95,11 @@ class KitTests(LocksTest):
         test_is_over.set()
         self.assertRaises(LocksClosedError, candidate.result, WAIT)
 
+    def test_nor_does_one_whose_thread_starts_after_the_test(self):
+        with isolated(self.locks):
+            campaign = self.locks.lead("a")
+        self.assertRaises(LocksClosedError, campaign.run, self.fail)
+
     def test_events_can_be_awaited_and_no_store_needs_a_name(self):
         events = []
         locks = Locks("nonsense://", dlock=DLOCK, on_event=events.append)
