@@ -28,8 +28,10 @@ struct ServeOwner: Sendable {
     /// Whether the owner's end also ends a container: it is PID 1, or the child of a shell or init that is.
     var endsContainer: Bool {
         guard let processID else { return false }
-        return processID == 1
-            || SmallFile.systemText("/proc/\(processID)/status").split(separator: "\n").contains("PPid:\t1")
+        if processID == 1 { return true }
+        let status = SmallFile.systemText("/proc/\(processID)/status").split(separator: "\n")
+        // systemd outlives its services.
+        return status.contains("PPid:\t1") && SmallFile.systemText("/proc/1/comm") != "systemd\n"
     }
 
     /// The name of the owner's script or program, as the default label of its locks; empty if it is unknown.
