@@ -34,8 +34,9 @@ extension LockService {
                         let status = try await status(item)
                         let run = self.keeper.capabilities.keepsNotes ? try await self.lock(status.name).lastRun() : nil
                         // These have other names, to which the user of a plain lock may have no access.
+                        async let failureRead = try? self.lock(status.name).lastFailure()
                         let sequence = try? await self.lock(status.name).highestSequence()
-                        let failure = try? await self.lock(status.name).lastFailure()
+                        let failure = await failureRead
                         return PrometheusText.Subject(
                             status: status,
                             lastRun: run,
