@@ -70,7 +70,9 @@ import Testing
                     }
                 }
                 #expect(try await reader.lock(name).lastRun()?.end?.code == 0)
-                #expect(try await reader.history(of: name).map(\.outcome) == [.ended(code: 0)])
+                // The job's own record has a slot. It gets only a second, so `RerunTests` checks it on a manual clock.
+                let recorded = try await reader.history(of: name).filter { $0.slot == nil }
+                #expect(recorded.map(\.outcome) == [.ended(code: 0)])
             }
         }
     }

@@ -119,6 +119,23 @@ import Testing
         await server.locks.close()
     }
 
+    @Test func `An attempt that ends while its service closes is recorded as a success`() async throws {
+        let (lock, locks, reader) = (try server.lock, server.locks, scene.server())
+        let seen = Recorder<[HoldRecord.Outcome]>()
+        // The store closes with the last body, so another one keeps it open for the reader.
+        let other = Task {
+            try await locks.withLock("other") { _ in
+                await Task { try? await scene.clock.sleep(for: .seconds(5)) }.value
+                seen.add(try await Task { try await reader.locks.history(of: "job").map(\.outcome) }.value)
+            }
+        }
+        await scene.clock.advance(by: .zero)
+        let job = Task { try await lock.once(in: "a") { _ in await locks.close() } }
+        await scene.clock.advance(by: .seconds(5))
+        _ = await (job.result, other.result)
+        #expect(seen.all == [[.ended(code: 0)]])
+    }
+
     /// The stored periods of this length are a microsecond too short.
     @Test func `A body is told the exact period, and begins no earlier`() async throws {
         let length = 13 * 3_600_000_000 as Int64
