@@ -121,19 +121,21 @@ import Testing
 
     @Test func `An attempt that ends while its service closes is recorded as a success`() async throws {
         let (lock, locks, reader) = (try server.lock, server.locks, scene.server())
-        let seen = Recorder<[HoldRecord.Outcome]>()
+        let (began, end) = (Gate(), Gate())
         // The store closes with the last body, so another one keeps it open for the reader.
         let other = Task {
             try await locks.withLock("other") { _ in
-                await Task { try? await scene.clock.sleep(for: .seconds(5)) }.value
-                seen.add(try await Task { try await reader.locks.history(of: "job").map(\.outcome) }.value)
+                began.open()
+                await end.pass()
             }
         }
-        await scene.clock.advance(by: .zero)
-        let job = Task { try await lock.once(in: "a") { _ in await locks.close() } }
-        await scene.clock.advance(by: .seconds(5))
-        _ = await (job.result, other.result)
-        #expect(seen.all == [[.ended(code: 0)]])
+        await began.pass()
+        await #expect(throws: LockError.lost(lock.name, .closed)) {
+            try await lock.once(in: "a") { _ in await locks.close() }
+        }
+        #expect(try await reader.locks.history(of: "job").map(\.outcome) == [.ended(code: 0)])
+        end.open()
+        _ = await other.result
     }
 
     /// The stored periods of this length are a microsecond too short.

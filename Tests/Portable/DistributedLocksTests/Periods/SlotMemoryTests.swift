@@ -24,17 +24,17 @@ import Testing
         let task = Task { [clock = scene.clock] in
             defer { ends.add(()) }
             try await call {
+                if ending == .death { client.line.cutOff() }
                 runs.add(())
                 if ending == .failure { throw BodyError() }
-                guard ending == .death else { return }
-                client.line.cutOff()
-                try await clock.sleep(for: .seconds(1_000))
+                if ending == .death { try await clock.sleep(for: .seconds(1_000)) }
             }
         }
-        if ending == .death {
-            await scene.clock.advance(by: .zero)
-            if ends.count == 0 { await scene.clock.advance(by: .seconds(40)) }
+        if ending == .death, await scene.clock.settle({ runs.count + ends.count > 0 }), runs.count > 0 {
+            for _ in 0..<100 where ends.count == 0 { await scene.clock.advance(by: .seconds(40)) }
             client.line.reconnect()
+            // Its record is still retried, and the next one would wait behind it.
+            await scene.clock.advance(by: .seconds(60))
         }
         let hasReturned = (try? await task.value) != nil
         return (runs.count > 0, hasReturned)
