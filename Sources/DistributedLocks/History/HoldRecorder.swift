@@ -117,12 +117,14 @@ package final class HoldRecorder: Sendable {
 
     private func startWriting(_ outcome: HoldRecord.Outcome) -> Write {
         let before = state.withLock { $0 }
-        return start { entry in
+        return start { [self] entry in
             var record = entry.record
             record.outcome = outcome
             record.duration = before.duration
             record.wasReplaced = before.wasReplaced
-            return before.written.contains(entry.name) ? .update(record) : .add(record, start: before.start)
+            // The earlier write has ended by now. An update saves the round trips of a search.
+            let isWritten = state.withLock { $0.written.contains(entry.name) }
+            return isWritten ? .update(record) : .add(record, start: before.start)
         }
     }
 

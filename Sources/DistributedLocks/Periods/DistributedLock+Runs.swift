@@ -29,14 +29,19 @@ extension DistributedLock {
         return OnceNote(note.bytes)?.run.settled(isUnderWay: isUnderWay)
     }
 
-    /// The latest attempt of this job that has failed, lost its lock or was interrupted, among the last ten.
+    /// The latest attempt of this job that has failed, lost its lock or was interrupted, among the last ten. An
+    /// interrupted one counts until another run follows it.
     ///
     /// - Throws: As ``LockService/history(of:resource:)-(String,_)``.
     public func lastFailure() async throws -> HoldRecord? {
         let notes = try HistoryNotes(of: name, service)
         // Most locks have no history.
         guard try await notes.hasHead() else { return nil }
-        return try await notes.records().last { $0.slot != nil && ![.running, .ended(code: 0)].contains($0.outcome) }
+        let failures = try await notes.records().filter { record in
+            record.slot != nil && ![.running, .ended(code: 0)].contains(record.outcome)
+        }
+        guard failures.last?.outcome == .interrupted, let run = try await lastRun() else { return failures.last }
+        return failures.last { $0.outcome != .interrupted || run.confirmsInterruption(of: $0) }
     }
 
     /// Forgets all runs of work that runs once in a slot, so that the current slot gets another one: for example if the
@@ -92,6 +97,14 @@ extension LockStore {
 }
 
 extension OnceRun {
+    /// Whether an attempt without a recorded end has failed, given that this is the job's last run.
+    ///
+    /// The history gets only a second, so on a slow link it also lacks the end of a success. The mark is reliable, but
+    /// shows no earlier attempt.
+    fileprivate func confirmsInterruption(of attempt: HoldRecord) -> Bool {
+        attempt.slot == slotText ? hasFailed : attempt.began > end?.time ?? began
+    }
+
     /// Corrects a run that has no recorded end: it is under way, not interrupted, if its client still holds the lock.
     func settled(isUnderWay: Bool) -> OnceRun {
         guard isInterrupted, isUnderWay else { return self }

@@ -119,6 +119,33 @@ import Testing
         await server.locks.close()
     }
 
+    @Test(arguments: [OnceGuarantee.atMostOnce, .atLeastOnce])
+    func `A success whose end is not in the history is no failure, but a death is`(_ guarantee: OnceGuarantee)
+        async throws
+    {
+        let reader = try scene.server().lock
+        // Leaves a record without an end, as a client does that exits before the write.
+        func begin(_ slot: String) async throws -> (OnceMarker, OnceMarker.DueRun, Lease) {
+            await scene.clock.advance(by: .seconds(10))
+            let marker = try OnceMarker(server.lock, OnceSchedule(named: slot), guarantee)
+            guard case .due(let due, let lease) = try await marker.lock.awaitTurn(marker, timeout: nil) else {
+                throw BodyError()
+            }
+            try await marker.begin(due, lease)
+            let recorder = HoldRecorder(LeaseGroup(leases: [lease]), of: server.locks, slot: slot)
+            #expect(await recorder.begin() == nil)
+            return (marker, due, lease)
+        }
+        let (marker, due, first) = try await begin("a")
+        try await marker.end(due, code: 0, first)
+        await first.release()
+        #expect(try await reader.lastFailure() == nil)
+        let (_, _, second) = try await begin("b")
+        #expect(try await reader.lastFailure() == nil)
+        await second.release()
+        #expect(try await reader.lastFailure()?.slot == "b")
+    }
+
     @Test func `An attempt that ends while its service closes is recorded as a success`() async throws {
         let (lock, locks, reader) = (try server.lock, server.locks, scene.server())
         let (began, end) = (Gate(), Gate())

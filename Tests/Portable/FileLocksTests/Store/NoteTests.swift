@@ -19,7 +19,7 @@ import Testing
         #expect(try await first.lock("nightly").once(in: "1") { _ in 1 } == .ran(1))
         await first.close()
         #expect(
-            files.filter { !$0.contains("history") } == ["nightly.note"],
+            files.filter { $0 != "nightly%3adlock-history.note" } == ["nightly.note"],
             "the lock file is removed, the note stays"
         )
         guard case .alreadyDone(let run) = try await second.lock("nightly").once(in: "1", { _ in 2 }) else {
