@@ -295,7 +295,8 @@ import Testing
             try FileManager.default.moveItem(atPath: scene.url, toPath: scene.url + ".old")
             try await waitForSuccess(of: "rm") { try await PeerProcess(["rm", "-rf", scene.url + ".old"]).finished() }
             #expect(try await serve.event("lost", of: id).reason == "removed")
-            #expect(try await waiter.value.release() == .released)
+            let result = try await waiter.value.release()
+            #expect(result == .released, "\(result)")
             #expect(try await serve.end(id).error == "lost")
 
             // A lock in the new folder is guarded too.
