@@ -58,7 +58,12 @@ class PageTests:
     def setUp(self):
         super().setUp()
         self.environment["DLOCK_STORE"] = str(self.folder / "store")
-        self.environment["PYTHONUNBUFFERED"] = "1"
+        # As on a terminal. An unbuffered print writes each word separately, so a log line could land inside its line.
+        startup = self.folder / ".startup"
+        startup.mkdir()
+        (startup / "sitecustomize.py").write_text("import sys\nsys.stdout.reconfigure(line_buffering=True)\n")
+        self.environment["PYTHONPATH"] += f":{startup}"
+        self.environment.pop("PYTHONUNBUFFERED", None)
         shutil.copytree(CLIENT, self.folder / "node_modules" / PACKAGE, ignore=shutil.ignore_patterns("test"))
 
     def example(self, index=0):

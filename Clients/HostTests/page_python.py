@@ -14,8 +14,6 @@ class PythonPageTest(ClientPageTests, HostTest):
 
     @runs(WHOLE_TASK, "python")
     def test_two_workers_archive_each_file_once(self, _):
-        # An unbuffered print writes each word separately, so the lines of two workers could mix.
-        del self.environment["PYTHONUNBUFFERED"]
         self.expect_workers_to_archive_each_file_once("archive.py")
 
     @runs(WHOLE_TASK, "python")

@@ -45,12 +45,12 @@ storeTest("a leader restarts after a return and after an error, but not after it
 });
 
 storeTest("close() ends a leader that keeps failing", async (store) => {
-    const locks = store.warnedClient();
+    // The warning comes between two terms. A term that fails during close() would throw its own error.
+    let closing;
+    const locks = store.client(undefined, undefined, { onWarning: () => closing ??= locks.close() });
     const leading = locks.lead("boss", { restart: "always" }, () => Promise.reject(new RangeError()));
-    const ended = leading.catch((error) => error.name);
-    await until(() => store.warnings.length > 0);
-    await locks.close();
-    assert.equal(await ended, "LocksClosedError");
+    await assert.rejects(leading, { name: "LocksClosedError" });
+    await closing;
 });
 
 storeTest("an error of the campaign is not restarted, and an unknown word is refused", async (store) => {

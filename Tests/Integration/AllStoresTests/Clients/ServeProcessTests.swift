@@ -291,6 +291,9 @@ import Testing
             let serve = try ServeProcess(scene.url)
             let id = try await serve.hold(["job"])
             let waiter = try await scene.service.lock("job").queue()
+            // Only a wait of over 100 ms ends with a look at the folder. A shorter one can get the lock in the moved
+            // folder, and is then told of its loss.
+            try await Task.sleep(for: .milliseconds(150))
             // In one step, since the processes make new files at once.
             try FileManager.default.moveItem(atPath: scene.url, toPath: scene.url + ".old")
             try await waitForSuccess(of: "rm") { try await PeerProcess(["rm", "-rf", scene.url + ".old"]).finished() }

@@ -60,10 +60,10 @@ import Testing
     {
         try await RedisScene.with(kind, requestTimeout: .seconds(60), ttl: BatchedRequests.ttl) { scene in
             let group = try await scene.service.lock(all: ["a", "b", "c", "d"]).acquire()
+            // The client hears nothing of the waiter or the loss before it has sent the releases.
+            scene.proxy.stall(.replies)
             let waiter = try await scene.other.lock("b").queue()
             scene.proxy.forget()
-            // The client hears nothing of the loss before it has sent the releases.
-            scene.proxy.stall(.replies)
             try await scene.server.must("SET", "c", "foreign")
             let release = Task(executorPreference: scene.store.executor) { await group.release() }
             try await scene.waitFor(.free)
