@@ -5,7 +5,7 @@ import { getEventListeners } from "node:events";
 import { test } from "node:test";
 import { pause } from "../src/abort.js";
 import { RestartPause } from "../src/restart-pause.js";
-import { storeTest, until } from "./support.js";
+import { storeTest } from "./support.js";
 
 test("the pause doubles up to a minute, until a success or a long run", () => {
     const pauses = new RestartPause();
