@@ -16,10 +16,6 @@ from .search import UnfinishedSearchError, search
 SEARCHES: list[Bounds] = [
     bounds("x x", slow=1, breaks=1, grants=3),
     bounds("x x", slow=2, breaks=0, grants=3),
-    bounds("x x", "BATCHED", slow=2, breaks=0, grants=3),
-    bounds("x x", "ONE_MICROSECOND", slow=2, breaks=0, grants=3),
-    bounds("x x", "BATCHED", "ONE_MICROSECOND", slow=2, breaks=0, grants=3),
-    bounds("x s", slow=2, breaks=0, grants=3),
     bounds("x s", "BATCHED", slow=1, breaks=1, grants=3),
     bounds("s s", slow=2, breaks=0, grants=3),
     bounds("x x x", slow=0, breaks=0, grants=3),
@@ -27,7 +23,6 @@ SEARCHES: list[Bounds] = [
     bounds("x s s", slow=0, breaks=0, grants=3),
     bounds("x s s", "BATCHED", slow=0, breaks=0, grants=3),
     bounds("x s p2", slow=0, breaks=0, grants=3),
-    bounds("x s p2", "BATCHED", slow=0, breaks=0, grants=3),
     bounds("p2 p2 p2", slow=0, breaks=0, grants=3),
     bounds("p2 p2 p2", "BATCHED", slow=0, breaks=0, grants=3),
     flaws.RESTARTS,
@@ -37,10 +32,15 @@ SEARCHES: list[Bounds] = [
     flaws.REPLACEMENT,
     flaws.FAILOVER,
     flaws.SENTINEL,
-    flaws.SENTINEL_RESTART,
 ]
 
 SOAK_SEARCHES: list[Bounds] = [
+    bounds("x x", "BATCHED", slow=2, breaks=0, grants=3),
+    bounds("x x", "ONE_MICROSECOND", slow=2, breaks=0, grants=3),
+    bounds("x x", "BATCHED", "ONE_MICROSECOND", slow=2, breaks=0, grants=3),
+    bounds("x s", slow=2, breaks=0, grants=3),
+    bounds("x s p2", "BATCHED", slow=0, breaks=0, grants=3),
+    flaws.SENTINEL_RESTART,
     bounds("x x", "BATCHED", slow=2, breaks=1, grants=3),
     # The example client, docs/redis_client.py.
     bounds("x x", "TWO_CONNECTIONS", "MESSAGE_IS_HINT", slow=2, breaks=0, grants=3),
@@ -64,7 +64,7 @@ def holds(limits: Bounds) -> bool:
 
 
 def is_caught(flaw: Flaw, shows_run: bool = False) -> bool:
-    if flaw.bounds not in SEARCHES:
+    if flaw.bounds not in SEARCHES + SOAK_SEARCHES:
         print(f"FAILED: {flaw.name}: no search shows that its bounds pass with the safeguard", flush=True)
         return False
     result = search(flaw.flawed_bounds(), flaw.edit, breadth_first=True)

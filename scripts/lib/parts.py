@@ -10,6 +10,7 @@ skipped while CI is set in the environment. DLOCK_SKIP_PARTS names parts that ha
 
 import argparse
 import collections
+import compileall
 import dataclasses
 import os
 import pathlib
@@ -194,6 +195,8 @@ def run(part: Part, bundle: str, logs: pathlib.Path) -> Outcome:
     command = [sys.executable, str(pathlib.Path(__file__).with_name("reaper.py"))]
     # A shell lets what it runs in the background ignore signals, and tests of signals would inherit that.
     command += ["env", "--default-signal", "--unset=SWIFT_DETERMINISTIC_HASHING"]
+    # Each start of Node would parse these certificates, and no test needs them.
+    command += ["--unset=NODE_EXTRA_CA_CERTS"]
     command += ["nice"] if part.only_computes else []
     if part.command:
         command += [word.format(programs=pathlib.Path(bundle).parent) for word in part.command]
@@ -272,6 +275,8 @@ def main() -> int:
     options = arguments.parse_args()
     options.logs.mkdir(parents=True, exist_ok=True)
     check_targets(options.bundle)
+    # The tests start Python many times, and write no bytecode themselves. Without it, each start would compile the client.
+    compileall.compile_dir(TESTS.parent / "Clients", quiet=1)
 
     parts = chosen_parts(options)
     # The largest loads of the soak need a core: 2,000 clients in one process cannot keep up their heartbeats with less.

@@ -6,7 +6,7 @@ import Testing
 
 /// ``SimulationSeeds`` says which seeds run.
 @Suite(.ownThread) struct KubernetesSimulationTests {
-    @Test(.serialized, arguments: SimulationSeeds.chunks(usual: 25))
+    @Test(.serialized, arguments: SimulationSeeds.chunks(usual: 12))
     func `The promises hold at any moment, all waiters get their locks, and no claim is left behind`(
         _ seeds: Range<UInt64>
     ) async {

@@ -51,7 +51,13 @@ import Testing
         return Array(holds.begun.dropFirst())
     }
 
-    @Test(arguments: ScriptedHolds.Kind.allCases, Outage.allCases)
+    /// The kinds take turns with the outages; with `DLOCK_SEEDS` each kind meets both.
+    private static let cases = ScriptedHolds.Kind.allCases.enumerated().flatMap { index, kind in
+        let outages = SimulationSeeds.areMany ? Outage.allCases : [index.isMultiple(of: 2) ? .start : .freeze]
+        return outages.map { (kind, $0) }
+    }
+
+    @Test(arguments: cases)
     func `Waiters keep their order through an outage of the API servers`(kind: ScriptedHolds.Kind, outage: Outage) {
         for seed in Self.seeds {
             // The release of a detached lease is retried only briefly.

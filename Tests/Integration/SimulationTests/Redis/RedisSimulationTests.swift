@@ -6,7 +6,7 @@ import Testing
 
 /// ``SimulationSeeds`` says which seeds run.
 @Suite(.ownThread) struct RedisSimulationTests {
-    @Test(.serialized, arguments: SimulationSeeds.chunks(usual: 30))
+    @Test(.serialized, arguments: SimulationSeeds.chunks(usual: 15))
     func `The promises hold at any moment, all waiters get their locks, and no key is left behind`(
         _ seeds: Range<UInt64>
     ) async {

@@ -38,7 +38,7 @@ import Testing
         "http://user:_@host",
     ]
 
-    @Test(arguments: 0..<10 as Range<UInt64>)
+    @Test(arguments: 0..<UInt64(sized(2, soak: 10)))
     func `No text of the configuration contains the password`(_ chunk: UInt64) async {
         await RedisConfiguration.expectHiddenPasswords(in: Self.shapes, seed: chunk)
     }

@@ -50,7 +50,7 @@ import Testing
         "http://user:_@host",
     ]
 
-    @Test(arguments: 0..<10 as Range<UInt64>)
+    @Test(arguments: 0..<UInt64(sized(2, soak: 10)))
     func `Nothing that is said or shown has the password in it`(_ chunk: UInt64) async {
         await Configuration.expectHiddenPasswords(in: Self.shapes, seed: chunk)
     }

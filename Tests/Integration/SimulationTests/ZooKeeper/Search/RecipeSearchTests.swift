@@ -8,12 +8,12 @@ import Testing
 @Suite(.serialized, .ownThread) struct RecipeSearchTests {
     static let threeWriters = RecipeBounds(kinds: [.exclusive, .exclusive, .exclusive], faults: 1)
     static let usualBounds = [
-        threeWriters,
         RecipeBounds(kinds: [.exclusive, .shared, .shared], faults: 1),
         RecipeBounds(kinds: [.exclusive, .exclusive], faults: 2, hasExtraReads: true),
         RecipeBounds(kinds: [.exclusive, .exclusive], faults: 1, recipe: .both),
     ]
     static let largerBounds = [
+        threeWriters,
         RecipeBounds(kinds: [.exclusive, .exclusive, .shared], faults: 1),
         RecipeBounds(kinds: [.exclusive, .exclusive], faults: 3),
         RecipeBounds(kinds: [.exclusive, .exclusive, .exclusive], faults: 1, hasExtraReads: true),
