@@ -25,9 +25,13 @@ export function printFatal(message) {
     console.error(`swift-distributed-locks: ${message}`);
 }
 
-/** The names of locks for a message, without line breaks. @param {import("../mod.d.ts").Names} names */
+/** What can change other text on a terminal. JSON escapes only the first 32 of these. */
+const CONTROLS = /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu;
+
+/** The names of locks for a message, with visible control characters. @param {import("../mod.d.ts").Names} names */
 export function quoted(names) {
-    return textsOf(names).map((name) => JSON.stringify(name)).join(", ");
+    const text = textsOf(names).map((name) => JSON.stringify(name)).join(", ");
+    return text.replace(CONTROLS, (sign) => `\\u{${sign.codePointAt(0)?.toString(16)}}`);
 }
 
 /** @param {import("../mod.d.ts").Names} names */

@@ -33,6 +33,18 @@ storeTest("a body that ends while it leads settles lead, and the next candidate 
     assert.deepEqual(store.warnings, []);
 });
 
+storeTest("a warning shows the control characters of a name as escapes", async (store) => {
+    const locks = store.warnedClient();
+    const name = "a\u009b\u2028\u202e\u007fb";
+    let terms = 0;
+    await locks.lead(name, async ({ signal }) => {
+        if (terms++ > 0) return;
+        simulateLoss(locks, name);
+        await aborted(signal);
+    });
+    assert.ok(store.warnings[0].includes(String.raw`"a\u{9b}\u{2028}\u{202e}\u{7f}b"`), store.warnings[0]);
+});
+
 storeTest("after a forced release, lead waits for the body, warns, and serves a second term", async (store) => {
     const locks = store.warnedClient();
     const steps = [];
