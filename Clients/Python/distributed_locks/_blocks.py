@@ -17,7 +17,7 @@ from types import FrameType
 from ._asyncio import asyncio, running_loop
 from ._child import Child
 from ._errors import InvalidRequestError
-from ._operations import JobRequest, TermRequest
+from ._operations import JobRequest
 from ._request import Request
 from ._warnings import warn_of_block_around_loop
 
@@ -82,8 +82,7 @@ def refuse_own_lock(child: Child, request: Request, *, blocks_thread: bool) -> N
 
 def _refuse_blocked_job(child: Child, request: JobRequest, blocks: list[_Block]) -> None:
     """A leader often starts its jobs in other threads, so its term counts wherever it was entered."""
-    terms = (held for held in child.held_requests() if isinstance(held, TermRequest))
-    if _must_wait(request, terms):
+    if _must_wait(request, child.held_terms()):
         holder = "this process leads an election of that name"
     elif _must_wait(request, (block.request for block in blocks)):
         holder = "an enclosing block holds the lock of that name"

@@ -15,7 +15,8 @@ from ._green import native_poll
 
 _NO_SIGPIPE = getattr(_socket, "MSG_NOSIGNAL", 0)
 _CHUNK_BYTES = 2**16
-_MAX_LINE_BYTES = 2**24
+# Only a program that is not dlock exceeds this. Later lines have no limit here, since a status grows with its queue.
+_MAX_FIRST_LINE_BYTES = 2**24
 
 
 class Channel:
@@ -38,6 +39,7 @@ class Channel:
         self._readable.register(self._output.socket(), POLLIN)
         self._unsent: tuple[bytearray, list[int]] = (bytearray(), [])  # With the size of its part that was just sent.
         self._received: list[bytes] = []
+        self._has_lines = False
         self.bytes_read = 0
 
     @property
@@ -108,10 +110,13 @@ class Channel:
                 return True
 
     def _handle_lines(self, handle: Callable[[bytes], None]) -> None:
+        if self._has_lines and b"\n" not in self._received[-1]:
+            return  # Joining a long line after each chunk would take quadratic time.
         *lines, rest = b"".join(self._received).split(b"\n")
         for line in lines:
+            self._has_lines = True
             handle(line)
-        if rest and len(rest) > _MAX_LINE_BYTES:
+        if not self._has_lines and len(rest) > _MAX_FIRST_LINE_BYTES:
             raise ValueError("The line has no end.")
         self._received = [rest] if rest else []
 

@@ -63,6 +63,9 @@ class Child:
     def held_requests(self) -> list[Request]:
         return [request for request in self._connection.requests.copy().values() if request.held]
 
+    def held_terms(self) -> list[Request]:
+        return [request for request in self._connection.terms.copy().values() if request.held]
+
     def is_usable(self, *, sends_at_once: bool) -> bool:
         """Whether the child takes new requests. Raises in a signal handler or finalizer that cannot take the mutex."""
         connection = self._connection

@@ -26,6 +26,7 @@ from ._errors import DlockError, LockError, LocksClosedError, NotSentError
 from ._events import EventCallback, Reporter
 from ._green import native_mutex
 from ._log import current_log
+from ._operations import TermRequest
 from ._process import current_process
 from ._program import Program
 from ._request import CHANNEL_CLOSED, Request
@@ -61,6 +62,7 @@ class Connection:
         self.mutex = native_mutex()
         self.channel = Channel()
         self.requests: dict[int, Request] = {}
+        self.terms: dict[int, Request] = {}  # Those of elections, which each job has to look at.
         self.log = current_log()
         self._reporter = None if on_event is None else Reporter(on_event, clock)
         self.received_hello = False
@@ -114,6 +116,8 @@ class Connection:
             request.fail(DlockError("dlock does not read its requests. See whether its process is stopped."))
         else:
             self.requests[request.id] = request
+            if isinstance(request, TermRequest):
+                self.terms[request.id] = request
             if self._reporter is not None:
                 self._reporter.begin(request)
             self._queue(request.first_line(clock()))
@@ -336,6 +340,8 @@ class Connection:
     def _forget(self, request: Request) -> None:
         if self._reporter is not None:
             self._reporter.end(request)
+        self.terms.pop(request.id, None)
         self.requests.pop(request.id, None)
-        if self.closing or self.failure is not None:
+        # The monitor ends the child after the last request. Each of its ticks looks at all requests.
+        if not self.requests and (self.closing or self.failure is not None):
             self.wake_monitor()

@@ -138,6 +138,30 @@ class ConnectionTests(unittest.TestCase):
         self.connection.read()
         self.assertRaises(RunNotRecordedError, self.request.raise_error)
 
+    def test_a_line_of_any_length_costs_no_lease(self):
+        output = self.connection.channel.child_output.socket()
+        for part in [b'{"event":"unknown","text":"', *[b"x" * 2**15] * 520, b'"}\n']:
+            output.sendall(part)
+            self.connection.read()
+        self.emit("renewed", deadline=20)
+        self.assertEqual(self.state_at(15), "held")
+
+    def test_after_closing_only_the_last_request_wakes_the_monitor(self):
+        first = self.request
+        self.submit()
+        self.emit("held", tokens=["2"], deadline=10)
+        self.connection.read()
+        self.connection.closing = True
+        wakeups = []
+        for request in (first, self.request):
+            self.request = request
+            before = self.connection.monitor_wakeups.qsize()
+            self.connection.release(self.request)
+            self.emit("ended")
+            self.connection.read()
+            wakeups.append(self.connection.monitor_wakeups.qsize() > before)
+        self.assertEqual(wakeups, [False, True])
+
     def test_errors_keep_their_kinds(self):
         classes = {"unreachable": StoreError, "denied": AccessDeniedError, "unsupported": InvalidRequestError, "new": LockError}
         for kind, expected in classes.items():
