@@ -131,11 +131,33 @@ public struct DLock: AsyncParsableCommand {
         if let descriptor = ReleaseCommand.descriptor(in: arguments) { return try ReleaseCommand.release(descriptor) }
         try checkCommand(arguments.prefix(mostArguments).map(\.text))
         // The parser is slow with many arguments, and needs only a few to report that there are too many.
-        let takesMany =
-            ["release", "renew", "check", "acquire"].contains(arguments.first?.text)
-            || arguments.first == "status" && arguments.contains { $0 == "prometheus" || $0 == "--format=prometheus" }
+        if arguments.first == "status", arguments.contains(where: { $0 == "prometheus" || $0 == "--format=prometheus" })
+        {
+            return try await runStatus(arguments.map { ForeignText.encode($0.bytes) })
+        }
+        let takesMany = ["release", "renew", "check", "acquire"].contains(arguments.first?.text)
         let count = takesMany ? arguments.count : mostArguments
         try await run(arguments.prefix(count).map { ForeignText.encode($0.bytes) })
+    }
+
+    /// Runs `dlock status` for a list of names. The parser takes quadratic time, so it sees only the first names.
+    private static func runStatus(_ arguments: [String]) async throws {
+        var parsed = Array(arguments.prefix(mostArguments))
+        var names: [String] = []
+        for (former, word) in zip(arguments, arguments.dropFirst()).dropFirst(mostArguments - 1) {
+            // The word after an option may be its value.
+            if word.hasPrefix("-") || former.hasPrefix("-") { parsed.append(word) } else { names.append(word) }
+        }
+        guard !names.isEmpty, var status = try parseAsRoot(parsed) as? StatusCommand else {
+            return try await run(parsed)
+        }
+        do {
+            try NameArgument.check(names)
+        } catch let error as ValidationError {
+            throw UsageError(message: error.message, command: StatusCommand.self)
+        }
+        status.more += names
+        try await status.run()
     }
 
     /// Runs a command that reads its own options, and ends the process. Returns only after the help or the version.
