@@ -10,6 +10,8 @@ enum JSONValue: Hashable, Sendable {
     case boolean(Bool)
     case array([JSONValue])
     case object([Member])
+    /// The ``line`` of a value that is written many times.
+    case encoded(String)
 
     /// A member of an object.
     struct Member: Hashable, Sendable {
@@ -34,6 +36,7 @@ enum JSONValue: Hashable, Sendable {
             "[" + values.map(\.line).joined(separator: ",") + "]"
         case .object(let members):
             "{" + members.map { "\(Self.quoted($0.name)):\($0.value.line)" }.joined(separator: ",") + "}"
+        case .encoded(let line): line
         case .null: "null"
         case .string(let text): Self.quoted(text)
         case .integer(let value): "\(value)"

@@ -35,13 +35,17 @@ enum RequestedLocks: Sendable {
     /// Waits for all locks. The caller calls `handOut()` on the result when its work starts. `--hold-at-least` applies
     /// only from then on, since it must not keep a lock under which no work has run.
     ///
-    /// `beforeWaiting` gets the locks that are held while others are awaited.
+    /// `beforeWaiting` gets the locks that are held while others are awaited. Only a request for one plain lock can have
+    /// a `turn`.
     func acquire(
         timeout: Duration?,
+        turn: (any RequestTurn)? = nil,
         onQueued: (@Sendable (LockName, Contention) -> Void)? = nil,
         beforeWaiting: (@Sendable (LeaseGroup) async -> Void)? = nil
     ) async throws -> LeaseGroup {
         switch self {
+        case .group(let group) where turn != nil:
+            try await group.acquireOnlyLock(timeout: timeout, turn: turn, onQueued: onQueued)
         case .group(let group):
             try await group.acquireForLater(timeout: timeout, onQueued: onQueued, beforeWaiting: beforeWaiting)
         case .sequenced(let group):

@@ -69,17 +69,17 @@ final class EventOutput: Sendable {
         while true {
             // Events stay in the backlog for as long as possible, so that newer renewals replace them.
             _ = hasRoom(withinMilliseconds: -1)
-            guard let events = takeBacklog() else { return }
-            write(events.bytes[...])
+            guard let bytes = takeBacklog() else { return }
+            write(bytes[...])
         }
     }
 
-    /// Takes the waiting events. If there are none, leaves `backlog` as `nil`, and the writer thread has to end.
-    private func takeBacklog() -> EventBacklog? {
+    /// Takes the next events. If there are none, leaves `backlog` as `nil`, and the writer thread has to end.
+    private func takeBacklog() -> [UInt8]? {
         backlog.withLock { backlog in
-            guard let events = backlog.take(), events.byteCount > 0 else { return nil }
-            backlog = EventBacklog()
-            return events
+            if let bytes = backlog?.takeBytes(), !bytes.isEmpty { return bytes }
+            backlog = nil
+            return nil
         }
     }
 

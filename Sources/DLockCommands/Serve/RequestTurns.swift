@@ -2,8 +2,8 @@ import DistributedLocks
 import Synchronization
 
 /// Makes each lock request of `dlock serve` wait for its turn, so that the requests for one name reach the store in the
-/// order of the input. A request's turn comes when the store has answered the one before it, not when that one is
-/// released. A "try" is a request with a timeout of zero, which never queues for the lock.
+/// order of the input. A request's turn comes at the latest when the store has answered the one before it, not when
+/// that one is released. A "try" is a request with a timeout of zero, which never queues for the lock.
 ///
 /// ``RequestOrder`` decides the order; this type adds the waiting and the timeouts.
 final class RequestTurns: Sendable {
@@ -13,6 +13,8 @@ final class RequestTurns: Sendable {
         let name: LockName
         /// Opens when the request may be sent; `nil` if it may be sent at once.
         fileprivate let admission: Latch<Void>?
+        /// What the store needs to keep the order of a run; `nil` if the request is sent alone.
+        fileprivate(set) var inRun: (any RequestTurn)?
 
         var isImmediate: Bool { admission == nil }
     }
@@ -20,25 +22,67 @@ final class RequestTurns: Sendable {
     private struct State {
         var order = RequestOrder()
         var admissions: [Int64: Latch<Void>] = [:]
+        /// The requests of runs that were out of turn, and wait for a change.
+        var heldBack: [Int64: Latch<Void>] = [:]
+
+        /// The first of those for a name. No later one can go before it.
+        mutating func takeHeldBack(for name: LockName) -> Latch<Void>? {
+            guard !heldBack.isEmpty else { return nil }
+            let first = order.unanswered(for: name).first { heldBack[$0.id] != nil }
+            return first.flatMap { heldBack.removeValue(forKey: $0.id) }
+        }
+    }
+
+    private final class RunTurn: RequestTurn {
+        let id: Int64
+        let name: LockName
+        let turns: RequestTurns
+
+        init(id: Int64, name: LockName, turns: RequestTurns) {
+            (self.id, self.name, self.turns) = (id, name, turns)
+        }
+
+        func beginAttempt(on connection: Int) throws(OutOfTurn) {
+            let next = try turns.state.withLock { state throws(OutOfTurn) -> Latch<Void>? in
+                state.heldBack[id] = nil
+                guard case .wait(let isRetry) = state.order.beginAttempt(of: id, for: name, on: connection) else {
+                    return state.takeHeldBack(for: name)
+                }
+                let change = Latch<Void>()
+                state.heldBack[id] = change
+                throw OutOfTurn(isRetry: isRetry, change: change)
+            }
+            next?.open(())
+        }
+
+        func attemptFailed() {
+            turns.state.withLock { $0.order.attemptFailed(of: id, for: name) }
+        }
     }
 
     /// How long after its timeout a request waits for an answer that is under way. The stores allow as much.
     private static let grace = Duration.milliseconds(500)
 
     private let service: LockService
+    private let runs: (any RunSending)?
     private let state = Mutex(State())
 
-    init(_ service: LockService) {
+    /// `store` must be the store of `service`.
+    init(_ service: LockService, store: any LockStore) {
         self.service = service
+        runs = store as? any RunSending
     }
 
-    var isEmpty: Bool { state.withLock { $0.order.isEmpty && $0.admissions.isEmpty } }
+    var isEmpty: Bool { state.withLock { $0.order.isEmpty && $0.admissions.isEmpty && $0.heldBack.isEmpty } }
 
     /// Gives a request its turn. Call it in the order of the input lines. A request for several locks, or for resources
     /// of a pool, is not ordered and gets `nil`.
     func add(_ id: Int64, _ request: Request) -> Turn? {
         guard request.isForOneLock else { return nil }
-        let entry = RequestOrder.Entry(id: id, tryMode: request.timeout == .zero ? request.lockMode : nil)
+        var entry = RequestOrder.Entry(id: id, tryMode: request.timeout == .zero ? request.lockMode : nil)
+        if entry.tryMode == nil, !request.goesNext, request.sequence.number == nil {
+            entry.joinsRun = runs?.sendsRuns(of: request.lockMode) ?? false
+        }
         return add(entry, for: request.name)
     }
 
@@ -54,18 +98,18 @@ final class RequestTurns: Sendable {
     }
 
     private func add(_ entry: RequestOrder.Entry, for name: LockName) -> Turn {
-        let admission = state.withLock { state -> Latch<Void>? in
-            if state.order.add(entry, for: name) { return nil }
-            let admission = Latch<Void>()
-            state.admissions[entry.id] = admission
-            return admission
+        state.withLock { state in
+            let admission = state.order.add(entry, for: name)
+            var turn = Turn(id: entry.id, name: name, admission: admission == .later ? Latch() : nil)
+            if let latch = turn.admission { state.admissions[entry.id] = latch }
+            if entry.joinsRun, admission != .alone { turn.inRun = RunTurn(id: entry.id, name: name, turns: self) }
+            return turn
         }
-        return Turn(id: entry.id, name: name, admission: admission)
     }
 
     /// Lets the next request go without an answer to this one, since a job can wait long before it asks for its lock.
     func pass(_ turn: Turn) {
-        admit { $0.order.passed(turn.id, for: turn.name) }
+        admit(turn.name) { $0.order.passed(turn.id, for: turn.name) }
     }
 
     /// The client has asked to release the lock. Later tries wait until that is done, or they would find it busy.
@@ -75,18 +119,19 @@ final class RequestTurns: Sendable {
 
     /// The store has queued or granted the request.
     func answered(_ turn: Turn) {
-        admit { $0.order.answered(turn.id, for: turn.name, at: service.clock.now) }
+        admit(turn.name) { $0.order.answered(turn.id, for: turn.name, at: service.clock.now) }
     }
 
     /// The store has refused a try, since the lock is busy.
     func refused(_ turn: Turn) {
-        admit { $0.order.refused(turn.id, for: turn.name, at: service.clock.now) }
+        admit(turn.name) { $0.order.refused(turn.id, for: turn.name, at: service.clock.now) }
     }
 
     /// The request has ended, in any state. Call it for every turn.
     func ended(_ turn: Turn) {
-        admit { state in
+        admit(turn.name) { state in
             state.admissions[turn.id] = nil
+            state.heldBack[turn.id] = nil
             return state.order.ended(turn.id, for: turn.name)
         }
     }
@@ -165,11 +210,13 @@ final class RequestTurns: Sendable {
         .unreachable(store: service.storeLabel, reason: "no answer in time to an earlier request for \"\(name)\"")
     }
 
-    /// Applies a change, and wakes the requests whose ids it returns.
-    private func admit(after change: (inout State) -> [Int64]) {
-        let admissions = state.withLock { state in
-            change(&state).compactMap { state.admissions.removeValue(forKey: $0) }
+    /// Applies a change to the requests for a name. Wakes the first that is held back, and those whose ids it returns.
+    private func admit(_ name: LockName, after change: (inout State) -> [Int64]) {
+        let (heldBack, admissions) = state.withLock { state in
+            let admissions = change(&state).compactMap { state.admissions.removeValue(forKey: $0) }
+            return (state.takeHeldBack(for: name), admissions)
         }
+        heldBack?.open(())
         for admission in admissions { admission.open(()) }
     }
 }

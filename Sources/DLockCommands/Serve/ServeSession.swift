@@ -12,6 +12,8 @@ final class ServeSession: Sendable {
     let timers: Timers
     /// Keeps the requests for one name in the order of the input.
     let turns: RequestTurns
+    /// The answers to `status`, which can be long. A burst for one name needs only a few.
+    let statuses = SharedReads<JSONValue>(atATime: 1)
     /// Translates deadlines to the owner's clock, from the readings that come with its requests.
     let ownerClock = Mutex(OwnerClock())
     /// Sends an event to the owner. Must not block.
@@ -50,7 +52,7 @@ final class ServeSession: Sendable {
         self.warn = warn
         self.send = send
         timers = Timers(clock: service.clock, executor: store.executor)
-        turns = RequestTurns(service)
+        turns = RequestTurns(service, store: store)
     }
 
     /// Handles one line of input. Only one thread at a time may call it. With a store that has an executor, it blocks

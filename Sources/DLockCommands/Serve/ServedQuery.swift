@@ -10,15 +10,20 @@ struct ServedQuery {
 
     /// Answers with the holders and waiters of a lock, and with the last run and failure of a job under it.
     func status(of name: LockName) async throws -> ServeEvent {
+        // Not on the store's event loop, which has to renew the leases meanwhile.
+        let json = try await session.statuses.value(of: name, on: nil) { .encoded(try await readStatus(of: name).line) }
+        return .answered(id: id, JSONValue.Member(name: "status", value: json))
+    }
+
+    private func readStatus(of name: LockName) async throws -> JSONValue {
         async let runRead = readLastRun(of: name)
         // The history has another name, which the user of a plain lock need not be able to use.
         async let failureRead = try? service.lock(name).lastFailure()
         let status = try await service.status(of: name)
         let (lastRun, failure) = await (runRead, failureRead)
-        try Task.checkCancellation()
         if case .failure(let error) = lastRun { session.warn("the last run of \"\(name)\" cannot be read: \(error)") }
         let json = JSONValue(status, now: WallClock.system.now, lastRun: try? lastRun.get(), lastFailure: failure)
-        return .answered(id: id, JSONValue.Member(name: "status", value: json.withTokensAsStrings))
+        return json.withTokensAsStrings
     }
 
     /// Answers with the last attempts of a job, and the recorded holds of a lock.

@@ -20,7 +20,11 @@ struct ServedRequest {
         if !turn.isImmediate { timeout = try await turns.wait(for: turn, timeout: timeout, since: start) }
         do {
             // The next request may be sent as soon as the store has queued, granted or refused this one.
-            let leases = try await locks.acquire(timeout: timeout, onQueued: { _, _ in turns.answered(turn) })
+            let leases = try await locks.acquire(
+                timeout: timeout,
+                turn: turn.inRun,
+                onQueued: { _, _ in turns.answered(turn) }
+            )
             turns.answered(turn)
             return granted(leases)
         } catch {

@@ -65,9 +65,11 @@ extension LockGroup {
         return try await acquire(limits: limits, onQueued: onQueued, beforeWaiting: beforeWaiting)
     }
 
-    /// A single lock has no others that could be lost during its wait, or have to be released after an error.
-    private func acquireOnlyLock(
+    /// The same for a group of one lock, which has no others that could be lost during its wait, or have to be released
+    /// after an error. Only such a request can be part of a run; see ``RunSending``.
+    package func acquireOnlyLock(
         timeout: Duration?,
+        turn: (any RequestTurn)? = nil,
         onQueued: (@Sendable (LockName, Contention) -> Void)?
     ) async throws -> LeaseGroup {
         let lock = locks[0]
@@ -75,6 +77,7 @@ extension LockGroup {
             lock,
             waitLimit: lock.service.waitLimit(timeout: timeout),
             onQueued: Self.naming(lock.name, in: onQueued),
+            turn: turn,
             isHandedOut: false
         )
         guard let loss = lease.lossError else { return LeaseGroup(leases: [lease]) }
@@ -96,6 +99,8 @@ extension LockGroup {
         beforeWaiting: (@Sendable (LeaseGroup) async -> Void)? = nil
     ) async throws -> LeaseGroup {
         var leases: [Lease] = []
+        var watch = GroupLossWatch()
+        defer { watch.end() }
         do {
             // Callers that do not wait take one lock after the other. If each first took all it could get, all could
             // fail although the locks are free. In the common order, the caller that gets the last contended lock gets
@@ -103,7 +108,8 @@ extension LockGroup {
             if locks.count > 1, limits.contains(where: { $0 != .none }) { leases = try await takeFreeInTime(limits) }
             for (lock, limit) in zip(locks, limits).dropFirst(leases.count) {
                 if !leases.isEmpty, limit != .none { await beforeWaiting?(LeaseGroup(leases: leases)) }
-                leases.append(try await wait(for: lock, limit, holding: leases, onQueued: onQueued))
+                let request = request(for: lock, limit, holding: leases, onQueued: onQueued)
+                leases.append(try await watch.whileHeld(leases, request))
             }
             if let loss = LeaseGroup(leases: leases).lossError { throw loss }
             return LeaseGroup(leases: leases)
@@ -155,17 +161,17 @@ extension LockGroup {
         throw failure
     }
 
-    /// Waits for one lock as long as the others are held.
-    private func wait(
+    /// The request for one lock, while the others are held.
+    private func request(
         for lock: DistributedLock,
         _ limit: WaitLimit,
         holding leases: [Lease],
         onQueued: (@Sendable (LockName, Contention) -> Void)?
-    ) async throws -> Lease {
+    ) -> @Sendable () async throws -> Lease {
         let onQueued = Self.naming(lock.name, in: onQueued)
-        let request = HeldLeases.awaited(holding: leases) {
+        // A try is part of no deadlock. It only needs the last lease, whose owner ID its own has to show.
+        return HeldLeases.awaited(holding: limit == .none ? Array(leases.suffix(1)) : leases) {
             try await lock.service.acquire(lock, waitLimit: limit, onQueued: onQueued, isHandedOut: false)
         }
-        return try await LeaseGroup(leases: leases).whileHeld(request)
     }
 }

@@ -12,14 +12,34 @@ extension LeaseGroup {
     ///
     /// - Throws: The loss, or the error of `wait`.
     func whileHeld<Value: Sendable>(_ wait: @escaping @Sendable () async throws -> Value) async throws -> Value {
+        var watch = GroupLossWatch()
+        defer { watch.end() }
+        return try await watch.whileHeld(leases, wait)
+    }
+}
+
+/// Cancels waits when one of a growing list of leases is lost. It observes each lease once, however many waits follow.
+struct GroupLossWatch {
+    private var loss: Interruption?
+    private var observations: [LossObservation] = []
+
+    /// See ``LeaseGroup/whileHeld(_:)``. `leases` begins with those of the former calls.
+    mutating func whileHeld<Value: Sendable>(
+        _ leases: [Lease],
+        _ wait: @escaping @Sendable () async throws -> Value
+    ) async throws -> Value {
         guard let first = leases.first else { return try await wait() }
-        let task = Task.begun(on: first.keeper.configuration.taskExecutor, wait)
-        let observations = onLoss { _, _ in task.cancel() }
-        defer { for observation in observations { observation.cancel() } }
+        let loss = loss ?? Interruption(executor: first.keeper.configuration.taskExecutor)
+        self.loss = loss
+        observations += leases.dropFirst(observations.count).map { $0.onLoss { _ in loss.raise() } }
         do {
-            return try await task.resultPassingCancellation.get()
+            return try await loss.running(wait)
         } catch let error as CancellationError where !Task.isCancelled {
-            throw lossError ?? error
+            throw LeaseGroup(leases: leases).lossError ?? error
         }
+    }
+
+    func end() {
+        for observation in observations { observation.cancel() }
     }
 }

@@ -5,6 +5,7 @@ extension LockService {
     ///   - lock: The lock.
     ///   - waitLimit: How long to wait for it.
     ///   - onQueued: Called when the request has to wait.
+    ///   - turn: The request's place in a run; see ``RunSending``.
     ///   - isHandedOut: Whether a user gets the lease now; if not, ``Lease/handOut()`` has to be called before that.
     /// - Returns: The lease.
     /// - Throws: The errors of ``DistributedLock/acquire(timeout:onQueued:)``.
@@ -12,12 +13,14 @@ extension LockService {
         _ lock: DistributedLock,
         waitLimit: WaitLimit,
         onQueued: (@Sendable (Contention) -> Void)? = nil,
+        turn: (any RequestTurn)? = nil,
         isHandedOut: Bool = true
     ) async throws -> Lease {
         try check(lock)
         try Task.checkCancellation()
         let start = keeper.clock.now
-        if turns.hasEnded(at: start) { await turns.pass(at: start, on: store.clock) }
+        // A yield would hold up the rest of a run.
+        if turn == nil, turns.hasEnded(at: start) { await turns.pass(at: start, on: store.clock) }
         let held = HeldLeases.current
         if !held.isEmpty {
             if let error = held.blockingEnd(lock) { throw error }
@@ -31,6 +34,7 @@ extension LockService {
         let onQueued = mayWaitForParent ? checkingEnclosure(of: lock, onQueued) : onQueued
         var request = makeRequest(lock, waitLimit: waitLimit, owner: owner, onQueued: queuedAction(watch, onQueued))
         request.beginsLater = !isHandedOut
+        request.turn = turn
         let span = spans?.startAcquire(lock.name, lock.mode)
         let warning = held.isEmpty || waitLimit == .none ? nil : warnOfOwnHold(lock, request.claim, inside: held)
         defer { warning?.cancel() }

@@ -23,6 +23,7 @@ public final class LockService: Sendable {
     let historyWrites = WriteBatcher<HistoryChange>()
     /// When a writer of this service has last made progress, or seen the queue for a note move.
     let lastNoteQueueMove = Mutex<LeaseClock.Instant?>(nil)
+    let poolReads = PoolReads()
 
     /// Makes a service on `store`.
     public init(_ store: any LockStore, configuration: LockConfiguration = LockConfiguration()) {

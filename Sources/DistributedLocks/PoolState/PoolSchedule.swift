@@ -9,10 +9,17 @@ struct PoolSchedule: Sendable {
     /// The resources that have a holder.
     let taken: Set<ResourceName>
 
+    /// The earlier tickets, without those that ask for the same as the one before. Most queues have only one kind.
+    private var kinds: [PoolTicket] {
+        earlier.reduce(into: []) { kinds, ticket in
+            if kinds.last?.count != ticket.count || kinds.last?.list != ticket.list { kinds.append(ticket) }
+        }
+    }
+
     /// The resources of a list that no earlier waiter can use. A waiter whose list is unknown may want them all.
     func open(of list: [ResourceName]) -> [ResourceName] {
         guard earlier.allSatisfy({ $0.list != nil }) else { return [] }
-        let wanted = Set(earlier.flatMap { $0.list ?? [] })
+        let wanted = Set(kinds.flatMap { $0.list ?? [] })
         return list.filter { !wanted.contains($0) }
     }
 
@@ -28,7 +35,7 @@ struct PoolSchedule: Sendable {
         let (needed, own) = (earlier.reduce(count) { $0 + $1.count }, free(of: list).count)
         // An unknown list is assumed to equal this one. A wrong guess could starve a request for several resources,
         // so such a request is never ignored.
-        let short = earlier.filter { $0.list.map { free(of: $0).count } ?? ($0.count == 1 ? own : 0) < needed }
+        let short = kinds.filter { $0.list.map { free(of: $0).count } ?? ($0.count == 1 ? own : 0) < needed }
         return PoolSchedule(earlier: short, taken: taken).available(of: list)
     }
 }

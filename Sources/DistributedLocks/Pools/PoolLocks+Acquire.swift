@@ -119,8 +119,8 @@ extension PoolLocks {
             return pause.error(store: service.store.label)
         }
         let (waited, deadlock) = (start.duration(to: service.clock.now), watch?.found)
-        let holders = (try? await service.store.status(of: name))?.asPool(queue: nil).holders.map(\.holder) ?? []
-        var contention = Contention(holders: holders.map(HoldMark.decode), observedAt: wallClock.now)
+        let holders = (try? await readHolders()) ?? []
+        var contention = Contention(holders: holders, observedAt: wallClock.now)
         contention.deadlock = deadlock
         switch error {
         case LockError.busy(name, let own): contention.ahead = own.ahead

@@ -42,6 +42,8 @@ struct PoolReader {
     private(set) var entries: LockStatus
     /// The current offers; none if the store does not report waiters to holders.
     private(set) var offers: [PoolEntry] = []
+    /// Whether the last update has skipped the offers, since enough resources seemed free.
+    private(set) var lacksOffers = false
 
     private var service: LockService { request.service }
     private var pool: PoolLocks { request.pool }
@@ -70,12 +72,12 @@ struct PoolReader {
         if isLast, !isFirst { request.evidence.wasAnsweredLate() }
         try await readEntries(&search)
         if isLast { return request.evidence.wasAnsweredLate() }
-        offers = try await readOffers()
+        try await readOffers(for: search)
         if !needsQueue, isQueueDue(search) {
             try await readQueue(isFirst: false)
             try await readEntries(&search)
             // If the queue has changed, the follower has dropped the cached offers too.
-            offers = try await readOffers()
+            try await readOffers(for: search)
         }
         try await startFollowingLocks(of: search)
     }
@@ -126,9 +128,13 @@ struct PoolReader {
         search.update(entries, earlier: tickets)
     }
 
-    private func readOffers() async throws -> [PoolEntry] {
-        guard service.signalsContention else { return [] }
-        return try await follower.status(of: .claims(pool.layout.offers)).holders.compactMap(\.poolEntry)
+    /// A waiter that can take free resources saves this round trip, which each hand-over would otherwise wait for.
+    private mutating func readOffers(for search: PoolSearch) async throws {
+        guard service.signalsContention else { return }
+        lacksOffers = search.candidates.count >= request.count
+        // A reading that is kept, but not renewed, would end each wait as soon as it is due.
+        guard !lacksOffers else { return follower.forget(.claims(try pool.layout.offers)) }
+        offers = try await follower.status(of: .claims(pool.layout.offers)).holders.compactMap(\.poolEntry)
     }
 
     /// Switches from the entries to the ``PoolSearch/locksToFollow``, provided that each lock has the holder that the

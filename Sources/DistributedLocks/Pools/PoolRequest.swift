@@ -110,27 +110,21 @@ struct PoolRequest: Sendable {
         return try await PoolWaiter.run(self)
     }
 
-    private func status(of name: LockName) async throws -> LockStatus {
-        try await service.outages.outlastingSlowLookup(name) { try await service.store.status(of: name) }
-    }
-
     /// Takes resources without waiting, and only those that the waiters can spare. The request stays out of the queue:
     /// if several tried its lock at once, all but one would fail, even in an idle pool.
     private func tryOnce() async throws -> LeaseGroup {
         try service.checkOpen()
-        let queue = try await status(of: pool.queueName)
-        let entries = try await status(of: pool.name)
-        let tickets = entries.unserved(of: queue.participants).map(\.poolTicket)
+        let view = try await pool.readView()
+        let tickets = view.waiters.map(\.ticket)
         let earlier = pool.goesNext ? tickets.filter(\.goesNext) : tickets
-        let taken = Set(PoolEntry.latest(in: entries).keys)
         var held: Resources = [:]
         do {
-            let candidates = PoolSchedule(earlier: earlier, taken: taken).spare(count, of: preferredOrder())
+            let candidates = PoolSchedule(earlier: earlier, taken: view.taken).spare(count, of: preferredOrder())
             _ = try await take(from: candidates, into: &held)
             guard held.count == count else { throw LockError.busy(pool.name, Contention(ahead: earlier.count)) }
             return try await addEntries(for: held, holding: [], waitsForDrain: false)
         } catch {
-            await LeaseGroup(leases: inOrder(held).map(\.value)).release()
+            await release(held)
             throw error
         }
     }

@@ -4,7 +4,8 @@
 /// The waiter queues a *ticket* on the pool's queue lock. Unless it is first, it also queues for its *lane*, a lock
 /// that all waiters with the same count and list share. Only the holders of the queue and of each lane watch the pool;
 /// the others sleep, and cost no more than the waiters of a plain lock. When enough resources are free that no earlier
-/// waiter can use, the waiter locks them, and adds the *entries* that show them as held.
+/// waiter can use, the waiter locks them, and adds the *entries* that show them as held. A new waiter first looks
+/// whether there is room for it beside all earlier ones; see ``PoolRoom``.
 ///
 /// A waiter holds no resource while it waits for another one, so waiters cannot deadlock each other.
 ///
@@ -90,6 +91,8 @@ struct PoolWaiter {
                 options: request.ticketOptions
             )
             lane = PendingLease(lock, as: request.newOwner(), request.limit, onChange: follower.waker)
+            // The lane is joined first, so that it has the order of the queue whether or not there is room.
+            if let leases = try await request.takeFromRoom(behind: contention.ahead ?? 1) { return leases }
             try await lane?.waitUntilQueued()
         } else if ticketClaim.lease != nil, let holders = try? await service.store.status(of: pool.name) {
             // The fast path: the queue was empty, so try one plain read before setting up any watch.
@@ -105,6 +108,7 @@ struct PoolWaiter {
                 var isCurrent = try await read(isLast: isLast) && !reader.isQueueVacant
                 if isCurrent, !isLast { isCurrent = try await isOrderRestored() }
                 if isCurrent, let leases = try await take() { return leases }
+                if isCurrent, !isLast, reader.lacksOffers, search.candidates.count < request.count { continue }
                 if !isLast { try await queue(for: search.toQueueFor(offers: offers, at: service.clock.now)) }
                 polls = !isCurrent || search.isHeldUp(offers: offers) || search.candidates.count >= request.count
             }
@@ -264,7 +268,7 @@ extension PoolWaiter {
     }
 
     private mutating func releaseResources() async {
-        await LeaseGroup(leases: request.inOrder(exchange(&held, with: [:])).map(\.value)).release()
+        await request.release(exchange(&held, with: [:]))
     }
 
     /// Queues for the locks of these resources, and withdraws from all other resource locks.

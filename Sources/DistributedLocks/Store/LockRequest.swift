@@ -23,6 +23,8 @@ public struct LockRequest: Sendable {
     var isAttached = false
     /// Whether it also stays in the store when its lease ends in this process.
     var isBorrowed = false
+    /// Its place in a run, if it is part of one; see ``RunSending``.
+    package var turn: (any RequestTurn)?
 
     /// Makes a request.
     public init(

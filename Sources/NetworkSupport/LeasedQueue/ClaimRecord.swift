@@ -95,11 +95,14 @@ package final class ClaimRecord: Sendable {
     let state = Mutex(State())
     private let signals = LazySignals()
     private let stored = Atomic(false)
+    /// Its place in a run of requests for one name, if it is part of one.
+    package let turn: (any RequestTurn)?
 
     init(_ request: borrowing LockRequest, nonce: UInt64, effort: AcquireEffort) {
         claimant = Claimant(request, nonce: nonce)
         interruption = request.interruption
         place = request.place
+        turn = request.turn
         self.effort = effort
     }
 

@@ -96,11 +96,15 @@ extension QueueClient {
                 retries.reset()
                 if case .declined(let place) = answer {
                     retries.attempt.advance(queuedAt: place)
+                    record.turn?.attemptFailed()
                 } else {
                     record.markStored()
                 }
                 return answer
+            } catch let early as OutOfTurn {
+                try await awaitTurn(early, record, on: store, &retries)
             } catch {
+                record.turn?.attemptFailed()
                 // `isCertain` means that the request has certainly had no effect.
                 if wasSent, !store.classify(error, of: record).isCertain { record.markStored() }
                 // Like `retry`, this returns if another attempt is allowed. It also turns a reply that is overdue at
@@ -108,6 +112,20 @@ extension QueueClient {
                 try await retryAsking(after: error, record, on: store, &retries)
             }
         }
+    }
+
+    /// Waits for the earlier requests of a run. That counts as a wait for the server's reply, which they lack.
+    @inline(never)
+    private func awaitTurn(
+        _ early: OutOfTurn,
+        _ record: ClaimRecord,
+        on store: any QueueStore,
+        _ retries: inout AcquireRetries
+    ) async throws {
+        if early.isRetry { record.markStored() }
+        let deadline = retries.effort(of: record).replyDeadline(at: clock.now)
+        if try await early.wait(until: deadline, on: clock, record.interruption) { return }
+        try await retryAsking(after: RequestFailure.overdue, record, on: store, &retries)
     }
 
     private func connect(_ record: ClaimRecord, on store: any QueueStore, _ retries: AcquireRetries) async throws {

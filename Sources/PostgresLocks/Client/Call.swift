@@ -18,9 +18,18 @@ final class Call: Sendable {
     let silenceLimit: Duration
     private let inspect: Inspector?
     private let slot = ReplySlot<Result<Answer, any Error>>()
+    /// Its place in a run, in which it must not take effect after an earlier call has failed.
+    let turn: (any RequestTurn)?
 
-    init(_ request: Request, until deadline: CallDeadline, silenceLimit: Duration, inspect: Inspector? = nil) {
+    init(
+        _ request: Request,
+        until deadline: CallDeadline,
+        silenceLimit: Duration,
+        turn: (any RequestTurn)? = nil,
+        inspect: Inspector? = nil
+    ) {
         (self.request, self.deadline, self.silenceLimit, self.inspect) = (request, deadline, silenceLimit, inspect)
+        self.turn = turn
     }
 
     var isDone: Bool { slot.isDone }
@@ -37,7 +46,10 @@ final class Call: Sendable {
     }
 
     func fail(_ error: any Error) {
-        if slot.markDone() { slot.deliver(.failure(error)) }
+        guard slot.markDone() else { return }
+        // At once: a later request of the run could be sent before this task resumes.
+        turn?.attemptFailed()
+        slot.deliver(.failure(error))
     }
 
     /// Waits for the answer. Only one task may wait. A cancellation does not stop a request that has been sent.

@@ -116,14 +116,16 @@ final class PostgresClient: Sendable {
     ///   - lease: The lease that depends on a timely answer. A short one makes the client replace a silent connection
     ///     sooner.
     ///   - limit: The deadline. By default the request timeout, which restarts whenever the server makes progress.
+    ///   - turn: The request's place in a run of requests for one name.
     ///   - inspect: See ``Call/Inspector``.
     /// - Returns: The answer.
-    /// - Throws: `RequestFailure`, `LockError`, ``PostgresError`` or ``MalformedAnswer``.
+    /// - Throws: `RequestFailure`, `LockError`, `OutOfTurn`, ``PostgresError`` or ``MalformedAnswer``.
     @discardableResult
     func send(
         _ request: Request,
         lease: Duration? = nil,
         until limit: CallDeadline? = nil,
+        turn: (any RequestTurn)? = nil,
         inspect: Call.Inspector? = nil
     ) async throws -> Answer {
         let deadline = limit ?? movingDeadline
@@ -133,7 +135,14 @@ final class PostgresClient: Sendable {
             let session =
                 if let session { session } else { try await connect(.usual(until: deadline.earliest)) }
             guard !Task.isCancelled else { throw RequestFailure.cancelled }
-            let call = Call(request, until: deadline, silenceLimit: silenceLimit, inspect: inspect)
+            try turn?.beginAttempt(on: Int(bitPattern: ObjectIdentifier(session)))
+            let call = Call(
+                request,
+                until: deadline,
+                silenceLimit: silenceLimit,
+                turn: turn,
+                inspect: inspect
+            )
             session.send(call)
             do {
                 return try await call.reply()

@@ -30,6 +30,8 @@ final class Session: Sendable {
         var deadlineTimer: (ticket: Timers.Ticket, due: LeaseClock.Instant)?
     }
 
+    private static let fewCalls = 8
+
     let procedure: Procedure
     /// Whether the configuration names another server to fail over to.
     private let hasOtherHosts: Bool
@@ -74,6 +76,7 @@ final class Session: Sendable {
                     throw .refused("\(CallQueue.capacity) requests are waiting already")
                 }
                 state.callCount += 1
+                state.batchingDelay.add(call.request)
                 state.silenceDeadline = state.silenceDeadline.map { min($0, clock.now.advanced(by: call.silenceLimit)) }
                 let deadline = call.deadline.earliest
                 scheduleCheck(at: min(deadline, state.silenceDeadline ?? deadline), &state)
@@ -127,7 +130,7 @@ final class Session: Sendable {
         procedure.call(batch.map { $0.request }) { reply in
             switch reply {
             case .success(let text):
-                self.recordAnswer(sent: now)
+                self.recordAnswer(sent: now, handingOver: Self.handedOver(by: batch, text))
                 // The next batch leaves first, so that the server works while these answers are handled.
                 self.flush()
                 self.answer(batch, text)
@@ -144,13 +147,28 @@ final class Session: Sendable {
         connection.bound.eventLoop.execute { self.flush() }
     }
 
-    private func recordAnswer(sent: LeaseClock.Instant) {
+    private func recordAnswer(sent: LeaseClock.Instant, handingOver name: LockName?) {
         let now = clock.now
+        let trip = sent.duration(to: now)
         state.withLock { state in
             state.lastAnswer = now
-            let count = state.batch.count + state.queue.count
-            state.batchingDelay.expect(count, afterTrip: sent.duration(to: now), at: now)
+            state.batchingDelay.expect(state.batch.count + state.queue.count, afterTrip: trip, at: now)
+            // A longer queue is worth a batch of its own.
+            guard let name, state.queue.count <= Self.fewCalls else { return }
+            state.batchingDelay.expectRelease(of: name, afterTrip: trip, at: now)
+            for call in state.queue.all { state.batchingDelay.add(call.request) }
         }
+    }
+
+    /// The lock that a batch about one name has handed to a waiter of this client.
+    private static func handedOver(by batch: [Call], _ answer: String) -> LockName? {
+        guard batch.count <= fewCalls,
+            let name = batch.first(where: { $0.request.operation == .release })?.request.name,
+            batch.allSatisfy({ $0.request.name == name && [.acquire, .release].contains($0.request.operation) })
+        else { return nil }
+        let messages = answer.utf8.split(separator: UInt8(ascii: "\n")).dropFirst(batch.count)
+        let hasGrant = messages.contains { if case .granted? = try? Message(Substring($0)) { true } else { false } }
+        return hasGrant ? name : nil
     }
 
     private func scheduleCheck(at due: LeaseClock.Instant, _ state: inout State) {
@@ -172,9 +190,8 @@ final class Session: Sendable {
             if let next = times.min() { scheduleCheck(at: max(next, now.advanced(by: .milliseconds(10))), &state) }
             return (calls, state.silenceDeadline.map { $0 <= now } ?? false)
         }
-        for call in calls where call.deadline.instant(lastProgress: progress) <= now {
-            call.fail(RequestFailure.overdue)
-        }
+        let overdue = calls.filter { !$0.isDone && $0.deadline.instant(lastProgress: progress) <= now }
+        abandon(overdue, RequestFailure.overdue)
         if isSilent { connection.end("the server was silent for too long; if it is slow, raise timeout") }
     }
 
@@ -215,6 +232,16 @@ final class Session: Sendable {
                 connection.bound.value.end(ConnectionFailure(.passing, error.reason()))
             }
         }
-        for call in batch { call.fail(failure) }
+        abandon(batch, failure)
+    }
+
+    /// Fails calls, and takes back the queued rest of their runs, which would overtake their retries.
+    private func abandon(_ calls: [Call], _ failure: any Error) {
+        for call in calls { call.fail(failure) }
+        let names = Set(calls.filter { $0.turn != nil }.map(\.request.name))
+        guard !names.isEmpty else { return }
+        for call in state.withLock({ $0.queue.all }) where call.turn != nil && names.contains(call.request.name) {
+            call.fail(RequestFailure.notSent("an earlier request for the lock has failed"))
+        }
     }
 }

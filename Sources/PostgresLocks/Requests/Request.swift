@@ -21,6 +21,8 @@ struct Request: Sendable {
     /// The JSON object without its closing brace, so that fields can be appended.
     private var fields: [UInt8] = []
     private var isPostponable = false
+    /// Whether it is an acquire that has to queue behind any holder, and does so.
+    private(set) var waitsExclusively = false
 
     init(_ operation: Operation, _ name: LockName? = nil) {
         (self.operation, self.name) = (operation, name)
@@ -43,6 +45,7 @@ struct Request: Sendable {
         self.init(.acquire, claimant.claim, for: claimant.ttl)
         add("mode", claimant.claim.mode.number)
         add("wait", mayWait)
+        waitsExclusively = mayWait && claimant.claim.mode == .exclusive
         add("place", claimant.queuedAt == 0 ? nil : claimant.queuedAt)
         add("nonce", claimant.nonce(sent: sent))
         add("host", bytes: claimant.holder.host?.utf8.prefix(255))

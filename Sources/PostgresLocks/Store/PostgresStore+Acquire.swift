@@ -17,6 +17,10 @@ extension PostgresStore: Interruptible {
     }
 }
 
+extension PostgresStore: RunSending {
+    package func sendsRuns(of mode: LockMode) -> Bool { true }
+}
+
 extension PostgresStore: QueueStore {
     package var heartbeats: any HeartbeatSending { client }
 
@@ -47,7 +51,7 @@ extension PostgresStore: QueueStore {
         let request = Request(acquire: claimant, mayWait: mayWait, sent: sent)
             .seen(in: sighting?.tables, behind: sighting?.holders)
         let deadline = moving(deadline, of: record, sent: sent)
-        let answer = try await client.send(request, until: deadline) { [self] in
+        let answer = try await client.send(request, until: deadline, turn: record.turn) { [self] in
             if sighting != nil { forgetSighting(of: record.name, after: $0) }
             try checkPause(behind: $0, of: record)
             guard case .queued(let place, let ahead, let blocker, let holders) = $0 else { return }

@@ -14,6 +14,8 @@ protocol RoutedRequest: ScriptRequest {
     var batch: ScriptBatch.Key? { get }
     /// A read right behind the script, whose keys the server tracks. Its reply is ignored.
     var trackedRead: RedisCommand? { get }
+    /// Its place in a run of requests for one name.
+    var turn: (any RequestTurn)? { get }
 
     /// Whether an answer means that waiters are in the way. All of them may have been dead, so the script then runs
     /// once more after an unfinished hand-over.
@@ -25,6 +27,7 @@ extension RoutedRequest {
     var silenceLimit: Duration? { nil }
     var batch: ScriptBatch.Key? { nil }
     var trackedRead: RedisCommand? { nil }
+    var turn: (any RequestTurn)? { nil }
     func isObstructed(_ answer: Answer) -> Bool { false }
 }
 

@@ -80,6 +80,7 @@ final class ScriptCalls: Sendable {
             let reply = try await route(to: request.slot, options, until: deadline) { attempt in
                 // Whatever the check finds, a release has to be sent. It then hands nothing over.
                 if options.contains(.awaitsCheck) { try? await attempt.settle(until: deadline) }
+                try request.turn?.beginAttempt(on: Int(bitPattern: ObjectIdentifier(attempt.connection)))
                 let pending = send(request, attempt, until: deadline)
                 let value = try await pending.reply()
                 try attempt.check(value, to: request.script)

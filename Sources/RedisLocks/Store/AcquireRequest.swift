@@ -20,10 +20,12 @@ struct AcquireRequest: RoutedRequest {
     var script: Script { .acquire }
     var options: RequestOptions { isBatchable ? [.handsOver, .batchable] : .handsOver }
     var batch: ScriptBatch.Key? { isBatchable ? store.calls.batchKey(of: record) : nil }
+    var turn: (any RequestTurn)? { record.turn }
 
-    /// Neither a retry, nor an exclusive claim whose lease could outlive its fence key.
+    /// Neither a retry, nor an exclusive claim whose lease could outlive its fence key. Nor part of a run: a batch
+    /// queues no claim, so the next request could get the lock before those that it has declined.
     private var isBatchable: Bool {
-        attempt.isFirst && (record.mode != .exclusive || record.claimant.ttl <= .seconds(1_800))
+        attempt.isFirst && turn == nil && (record.mode != .exclusive || record.claimant.ttl <= .seconds(1_800))
     }
 
     func write(to call: inout ScriptCall) {

@@ -17,6 +17,10 @@ extension RedisStore: Interruptible {
     }
 }
 
+extension RedisStore: RunSending {
+    package func sendsRuns(of mode: LockMode) -> Bool { true }
+}
+
 extension RedisStore: QueueStore {
     package var grantConfirmer: (any GrantConfirming)? {
         replication == nil && capabilities.restartGrace == nil ? nil : self

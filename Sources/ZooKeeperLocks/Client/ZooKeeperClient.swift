@@ -77,11 +77,11 @@ final class ZooKeeperClient: Sendable {
         _ requests: [(Operation, Watch?)],
         until deadline: LeaseClock.Instant,
         isAbsolute: Bool = false,
-        onSend: () -> Void = {}
+        onSend: () throws -> Void = {}
     ) async throws -> [RequestBatch.Outcome] {
         while true {
             try await attached(.usual(until: deadline))
-            onSend()
+            try onSend()
             let batch = RequestBatch(requests, isAbsolute: isAbsolute)
             let ticket = timers.schedule(at: deadline) { batch.end(.overdue) }
             defer { timers.cancel(ticket) }

@@ -12,19 +12,15 @@ import NetworkSupport
 // and `contention` is the report for the caller. A thrown `Detour` is the step to take after a request has failed.
 
 extension Contender {
-    /// How many holders are named to a caller that cannot have the lock.
-    static let describedHolders = 16
-
     /// Reads the nodes at the head of the queue, to check whether their claims hold the lock.
-    mutating func ask(_ order: ContenderOrder, _ blocker: String) -> Step {
-        let holders = order.holders.prefix(Self.describedHolders)
-        guard !holders.isEmpty else { return leave(order) }
+    mutating func ask(_ order: ContenderPlace, _ blocker: String) -> Step {
+        guard !order.holders.isEmpty else { return leave(order) }
         phase = .asking(order, blocker: blocker)
-        return .send(holders.map { .getData(path: plan.path($0)) })
+        return .send(order.holders.map { .getData(path: plan.path($0)) })
     }
 
     /// The nodes of the first in the queue were read, by a claim that does not want to wait.
-    mutating func asked(_ order: ContenderOrder, _ blocker: String, _ outcomes: [Outcome]) throws(Detour) -> Step {
+    mutating func asked(_ order: ContenderPlace, _ blocker: String, _ outcomes: [Outcome]) throws(Detour) -> Step {
         for outcome in outcomes {
             // The claim's nodes are gone with their session, so a reply from another session makes it begin anew.
             guard try answer(outcome, { $0.list() }).sessionID == own?.sessionID else { return begin() }
@@ -52,16 +48,16 @@ extension Contender {
     ///   - order: The contenders ahead, if they are known.
     ///   - holders: The paths of the holders' nodes, if they are known.
     /// - Returns: What to do.
-    mutating func leave(_ order: ContenderOrder? = nil, describing holders: [String] = []) -> Step {
+    mutating func leave(_ order: ContenderPlace? = nil, describing holders: [String] = []) -> Step {
         guard let own else { return .left(contention) }
-        let holders = Array(holders.prefix(Self.describedHolders))
+        let holders = Array(holders.prefix(ContenderPlace.describedHolders))
         phase = .leaving(order, holders)
         let deletions = own.paths.map { Operation.delete(path: $0) }
         // The listing comes last, so that waits that expire together can share it.
         return .send(order == nil ? deletions + [listing] : holders.map { .getData(path: $0) } + deletions)
     }
 
-    mutating func leaving(_ order: ContenderOrder?, _ holders: [String], _ outcomes: [Outcome]) throws(Detour) -> Step {
+    mutating func leaving(_ order: ContenderPlace?, _ holders: [String], _ outcomes: [Outcome]) throws(Detour) -> Step {
         let reads = holders.count
         for outcome in order == nil ? outcomes.dropLast() : outcomes.dropFirst(reads) {
             _ = try answer(outcome) { $0.leave(order, describing: holders) }.reply()
@@ -81,7 +77,7 @@ extension Contender {
             let order = ContenderOrder(before: nodes, in: answer.derived({ ContenderList(children) }))
         else { return .left(contention) }
         contention.ahead = order.waitersAhead
-        let current = order.holders.prefix(Self.describedHolders)
+        let current = order.holders.prefix(ContenderPlace.describedHolders)
         guard !current.isEmpty else { return .left(contention) }
         phase = .describing
         return .send(current.map { .getData(path: plan.path($0)) })

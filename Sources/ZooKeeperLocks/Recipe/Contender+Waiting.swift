@@ -29,7 +29,8 @@ extension Contender {
         case .ambiguous(let nodes):
             phase = .ordering(nodes)
             return .send(nodes.map { .exists(path: plan.path($0)) })
-        case .present(let order):
+        case .present(let all):
+            let order = ContenderPlace(all, withPredecessors: keepsPredecessors)
             guard let blocker = order.blocker else { return free(order) }
             wasBlocked = true
             if isImpatient, !isStaying { return leave(order, describing: order.holders.map(plan.path)) }
@@ -44,7 +45,7 @@ extension Contender {
     }
 
     /// No predecessor is in the way.
-    private mutating func free(_ order: ContenderOrder) -> Step {
+    private mutating func free(_ order: ContenderPlace) -> Step {
         // A claim of a permit looks for the others by itself.
         guard hasPermits, order.kind != .permit, let semaphore = plan.semaphore else { return hold() }
         phase = .counting(order, semaphore)
@@ -55,7 +56,7 @@ extension Contender {
 
     /// The permits that are held were listed. None can be added before the claim is gone, since each one is for a claim
     /// that was first in this queue.
-    mutating func counted(_ order: ContenderOrder, _ nodes: LockNodes, _ outcomes: [Outcome]) throws(Detour) -> Step {
+    mutating func counted(_ order: ContenderPlace, _ nodes: LockNodes, _ outcomes: [Outcome]) throws(Detour) -> Step {
         for outcome in outcomes.dropFirst() { _ = try verified(outcome) }
         let permits = nodes.permits(among: try reply(outcomes[0])?.children() ?? [])
         guard let last = permits.last else { return hold() }
@@ -70,7 +71,7 @@ extension Contender {
     }
 
     /// Sets the watches, unless they are set, and reads the nodes of the holders if the caller wants to know them.
-    private mutating func watch(_ blocker: String, describing holders: [String], _ order: ContenderOrder) -> Step {
+    private mutating func watch(_ blocker: String, describing holders: [String], _ order: ContenderPlace) -> Step {
         let forerunner = isOrderCertain ? order.forerunner.map(plan.path) : nil
         let nodes = (own?.paths ?? []) + [forerunner, blocker].compactMap(\.self)
         if hasQueued || isImpatient, watched.isSuperset(of: nodes) {
@@ -79,12 +80,12 @@ extension Contender {
         watched = []
         phase = .watching(order, blocker: blocker, nodes)
         let isWanted = isImpatient || !hasQueued && describesHolder
-        let described = isWanted ? holders.prefix(Self.describedHolders) : []
+        let described = isWanted ? holders.prefix(ContenderPlace.describedHolders) : []
         return .send([.watch(paths: nodes)] + described.map { .getData(path: $0) })
     }
 
     mutating func watching(
-        _ order: ContenderOrder,
+        _ order: ContenderPlace,
         _ blocker: String,
         _ nodes: [String],
         _ outcomes: [Outcome]
@@ -101,14 +102,14 @@ extension Contender {
         return .queued(contention)
     }
 
-    mutating func rest(_ order: ContenderOrder, _ blocker: String) -> Step {
+    mutating func rest(_ order: ContenderPlace, _ blocker: String) -> Step {
         phase = .waiting(order, blocker: blocker)
         vanished = 0
         return .wait
     }
 
     /// The node in the way was read.
-    mutating func read(_ order: ContenderOrder, _ look: Look, _ outcome: Outcome) throws(Detour) -> Step {
+    mutating func read(_ order: ContenderPlace, _ look: Look, _ outcome: Outcome) throws(Detour) -> Step {
         guard try reply(outcome) != nil else { return list() }
         lastLook = look
         return rest(order, look.node)

@@ -52,14 +52,14 @@ struct Contender: ClaimMachine {
         case adopting([String])
         case listing
         case ordering([String])
-        case counting(ContenderOrder, LockNodes)
-        case watching(ContenderOrder, blocker: String, [String])
-        case waiting(ContenderOrder, blocker: String)
-        case reading(ContenderOrder, Look)
+        case counting(ContenderPlace, LockNodes)
+        case watching(ContenderPlace, blocker: String, [String])
+        case waiting(ContenderPlace, blocker: String)
+        case reading(ContenderPlace, Look)
         case verifying
-        case asking(ContenderOrder, blocker: String)
+        case asking(ContenderPlace, blocker: String)
         case confirming
-        case leaving(ContenderOrder?, [String])
+        case leaving(ContenderPlace?, [String])
         case describing
     }
 
@@ -72,6 +72,8 @@ struct Contender: ClaimMachine {
     let describesHolder: Bool
     /// Whether a claim that is next in the queue looks for its own node before it relies on the end of its predecessor.
     let verifiesNode: Bool
+    /// Whether ``order`` lists all contenders ahead. Only a claim that stays for a moment can afford that.
+    var keepsPredecessors = false
     var phase = Phase.creating
     /// The nodes that certainly belong to the claim; `nil` if none do.
     var own: ClaimNodes?
@@ -175,7 +177,7 @@ struct Contender: ClaimMachine {
     func sessionBytes(below chroot: String) -> Int { plan.sessionBytes(below: chroot) }
 
     /// The contenders ahead while the claim waits.
-    var order: ContenderOrder? { if case .waiting(let order, _) = phase { order } else { nil } }
+    var order: ContenderPlace? { if case .waiting(let order, _) = phase { order } else { nil } }
 
     var isConfirmed: Bool { if case .confirming = phase { true } else { false } }
 

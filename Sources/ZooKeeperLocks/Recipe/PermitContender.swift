@@ -81,6 +81,7 @@ struct PermitContender: ClaimMachine {
         self.plan = plan
         self.isImpatient = isImpatient
         turn = Contender(plan.place, isImpatient: false, describesHolder: true)
+        turn.keepsPredecessors = isImpatient
         mutex = Self.contender(ofMutex: plan)
     }
 
@@ -236,7 +237,7 @@ struct PermitContender: ClaimMachine {
         if let failure = mismatch(semaphore) { return leave(because: failure) }
         if let order = turn.order, awaited == .turn {
             contention = turn.contention
-            if !semaphore.leases.isEmpty { contention.ahead = order.waitersAhead + order.holders.count }
+            if !semaphore.leases.isEmpty { contention.ahead = order.waitersAhead + order.holderCount }
         } else {
             contention.ahead = 0
         }
@@ -249,13 +250,15 @@ struct PermitContender: ClaimMachine {
     /// Reads the nodes of the holders. A client of Curator makes its node before there is a permit for it, and is none
     /// then.
     func describing(_ leases: [String]) -> [Operation] {
-        leases.prefix(min(plan.limit, Contender.describedHolders)).map { .getData(path: "\(plan.paths.permits)/\($0)") }
+        leases.prefix(min(plan.limit, ContenderPlace.describedHolders)).map {
+            .getData(path: "\(plan.paths.permits)/\($0)")
+        }
     }
 
     /// Whether all that are ahead in the queue only pass through it: there will be a permit for each of them, and one
     /// for this claim.
     private func isAboutToHold(_ awaited: Awaited, _ leases: [String]) -> Bool {
-        guard awaited == .turn, let ahead = turn.order?.predecessors.compactMap({ ContenderNode($0) }) else {
+        guard awaited == .turn, let ahead = turn.order?.predecessors?.compactMap({ ContenderNode($0) }) else {
             return false
         }
         guard ahead.allSatisfy({ $0.kind == .permit }) else { return false }

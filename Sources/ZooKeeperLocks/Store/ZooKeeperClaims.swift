@@ -25,8 +25,10 @@ final class ZooKeeperClaims: Sendable {
         var owners: [String: OwnerID] = [:]
         /// Where the next sample of the holders' nodes starts.
         var nextSample = 0
-        /// How often the client has connected.
+        /// How often a client with credentials has connected. Its rights can differ on each connection.
         var connections = 0
+        /// How often any client has.
+        var attachments = 0
     }
 
     let state: Mutex<State>
@@ -88,6 +90,11 @@ final class ZooKeeperClaims: Sendable {
 extension ZooKeeperClaims {
     /// The number of the last connection.
     var connection: Int { state.withLock { $0.connections } }
+
+    /// The same for a client without credentials too.
+    var attachments: Int { state.withLock { $0.attachments } }
+
+    func countAttachment() { state.withLock { $0.attachments += 1 } }
 
     /// Registers the wait of a claim, until ``endWait(of:)``.
     ///

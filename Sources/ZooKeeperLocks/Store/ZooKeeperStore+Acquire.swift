@@ -67,6 +67,11 @@ extension ZooKeeperStore: Interruptible {
     }
 }
 
+extension ZooKeeperStore: RunSending {
+    /// The claims of a semaphore pass its queue one at a time anyway.
+    package func sendsRuns(of mode: LockMode) -> Bool { mode == .exclusive || mode == .shared }
+}
+
 /// One acquire under way.
 private struct AcquireAttempt {
     let request: LockRequest
@@ -153,6 +158,7 @@ extension ZooKeeperStore {
                 claims.remove(owner)
                 return .unavailable(contention)
             case .failed(let failure):
+                attempt.request.turn?.attemptFailed()
                 // The server created nothing, so there is nothing to clean up.
                 if contender.isTurnedDown { claims.remove(owner) }
                 if case .request(.overdue) = failure { throw overdue(attempt) }
@@ -199,10 +205,15 @@ extension ZooKeeperStore {
                 try await awaitConnection(for: attempt)
                 let deadline = attempt.effort.replyDeadline(at: clock.now)
                 return try await client.send(requests, until: deadline, isAbsolute: isAbsolute) {
+                    guard operations.contains(where: \.makesNodes) else { return }
+                    try attempt.request.turn?.beginAttempt(on: claims.attachments)
                     // This holds for a claim with known nodes too: new nodes are made only after the old ones have
                     // gone.
-                    if operations.contains(where: \.makesNodes) { claims.note(.uncertain, of: attempt.request.claim) }
+                    claims.note(.uncertain, of: attempt.request.claim)
                 }
+            } catch let early as OutOfTurn {
+                let deadline = attempt.effort.replyDeadline(at: clock.now)
+                _ = try await early.wait(until: deadline, on: clock, attempt.request.interruption)
             } catch LockError.unreachable where client.hasBeenAttached && attempt.effort.isPatient(at: clock.now) {
                 continue
             } catch {

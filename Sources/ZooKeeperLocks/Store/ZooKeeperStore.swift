@@ -76,6 +76,7 @@ public final class ZooKeeperStore: LockStore {
         // With another password or certificate a client may read other nodes.
         let isKnown = configuration.credentials != nil || configuration.tls?.certificateChain != nil
         client.whenAttached { [weak keeper, claims] in
+            claims.countAttachment()
             claims.attached()
             keeper?.attached()
             if isKnown { claims.connected() }

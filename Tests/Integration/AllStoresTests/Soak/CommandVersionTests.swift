@@ -42,6 +42,14 @@ struct CommandVersionTests {
             }
             for job in jobs { #expect(try await job.finished().exitCode == 0, "\(job.errors)") }
             #expect(tool.scratch.text("order") == "01234567")
+
+            // With room for all, today's waiters pass those of the former version.
+            let inRoomyPool = try (programs + programs).map {
+                try tool.startShell(
+                    "\(start) for i in $(seq 10); do \($0) --one-of 0,1,2,3,4,5,6,7 gpu -c '\(work)' || exit; done"
+                )
+            }
+            for job in inRoomyPool { #expect(try await job.finished().exitCode == 0, "\(job.errors)") }
         }
     }
 

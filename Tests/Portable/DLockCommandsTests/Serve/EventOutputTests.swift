@@ -18,8 +18,23 @@ struct EventOutputTests {
             backlog.append(event)
         }
         let kept = [renewal(1, 20), renewal(2, 1), .ended(id: 1, nil), renewal(1, 3)]
-        #expect(backlog.bytes == Array(kept.map(\.line).joined().utf8))
-        #expect(backlog.byteCount == backlog.bytes.count)
+        let (count, bytes) = (backlog.byteCount, backlog.takeBytes())
+        #expect(bytes == Array(kept.map(\.line).joined().utf8))
+        #expect(count == bytes.count)
+    }
+
+    @Test func `In the backlog, statuses leave one at a time, and renewals pass them`() {
+        func status(_ id: Int64) -> ServeEvent {
+            .answered(id: id, JSONValue.Member(name: "status", value: .encoded("{}")))
+        }
+        var backlog = EventBacklog()
+        var writes: [String] = []
+        for events in [[status(2), status(3), renewal(1, 1)], [renewal(1, 2)], []] {
+            for event in events { backlog.append(event) }
+            writes.append(String(decoding: backlog.takeBytes(), as: UTF8.self))
+        }
+        #expect(writes == [renewal(1, 1).line + status(2).line, renewal(1, 2).line + status(3).line, ""])
+        #expect(backlog.byteCount == 0)
     }
 
     @Test func `A full pipe blocks no sender, and the latest events arrive in order`() async throws {

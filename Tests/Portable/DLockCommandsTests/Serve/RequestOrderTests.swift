@@ -127,8 +127,8 @@ struct RequestOrderTests {
         var order = RequestOrder()
         let modes: [LockMode?] = [.exclusive, .exclusive, .exclusive, .exclusive, .shared, nil]
         for (id, mode) in zip(Int64(1)..., modes) {
-            let isAdmitted = order.add(RequestOrder.Entry(id: id, tryMode: mode), for: name)
-            #expect(isAdmitted == (id == 1))
+            let admission = order.add(RequestOrder.Entry(id: id, tryMode: mode), for: name)
+            #expect(admission == (id == 1 ? .alone : .later))
         }
         let admitted = [
             order.answered(1, for: name, at: now),

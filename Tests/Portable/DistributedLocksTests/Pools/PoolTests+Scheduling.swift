@@ -104,13 +104,17 @@ extension PoolTests {
                 try await request(list, options: options), try await request(list, count: size - 1, options: options),
             ]
             for client in clients { tasks.append(try await request(list, on: client.locks)) }
+            var calls: [Int] { clients.map { $0.line.callCount(of: .acquire) + $0.line.callCount(of: .status) } }
+            let arrivals = calls
+            // The ticket and the lane; and one look for room, unless more wait than the pool has resources.
+            #expect(arrivals.last == (size == 3 ? 2 : 4))
             await clock.advance(by: .seconds(59))
             await end(tasks[0])
-            costs.append(clients.map { $0.line.callCount(of: .acquire) + $0.line.callCount(of: .status) })
+            costs.append(zip(calls, arrivals).map { $0 - $1 })
             await end(tasks)
         }
         #expect(costs[0] == costs[1])
-        #expect(costs[0].last == 2)
+        #expect(costs[0].last == 0)
     }
 
     @Test func `The first free resource is taken at any size, or a random one`() async throws {

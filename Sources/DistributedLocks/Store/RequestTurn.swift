@@ -1,0 +1,46 @@
+/// The facet of a store that takes a *run*: several requests for one name, each sent without the answer to the one
+/// before it. Its server queues the requests of one connection in the order of their arrival.
+package protocol RunSending: LockStore {
+    /// Whether it honours ``LockRequest/turn`` for requests of this mode that may wait, and do not go next.
+    func sendsRuns(of mode: LockMode) -> Bool
+}
+
+/// The place of a request in a run. It keeps the order when tasks resume in another one, or requests are retried.
+///
+/// All requests of a run have to be made on the store's executor.
+package protocol RequestTurn: AnyObject, Sendable {
+    /// Call it for each attempt, and hand that to the connection without suspending in between.
+    ///
+    /// - Parameter connection: A number that tells this connection from the former ones.
+    /// - Throws: If the attempt could overtake an earlier request.
+    func beginAttempt(on connection: Int) throws(OutOfTurn)
+
+    /// The attempt has had no answer that counts, so later requests have to wait for a retry.
+    func attemptFailed()
+}
+
+/// A request of a run cannot be sent yet.
+package struct OutOfTurn: Error {
+    /// Whether an earlier attempt was sent, and may have taken effect.
+    package let isRetry: Bool
+    private let change: Latch<Void>
+
+    /// `change` opens when an earlier request has made progress.
+    package init(isRetry: Bool, change: Latch<Void>) {
+        self.isRetry = isRetry
+        self.change = change
+    }
+
+    /// Waits until another attempt makes sense. Returns `false` if the deadline comes first.
+    ///
+    /// - Throws: `CancellationError`, also for the interruption.
+    package func wait(until deadline: LeaseClock.Instant, on clock: LeaseClock, _ interruption: Interruption)
+        async throws -> Bool
+    {
+        try await interruption.running { [change] in
+            await change.wait(until: deadline, on: clock)
+            try Task.checkCancellation()
+            return change.current != nil
+        }
+    }
+}
