@@ -3,8 +3,8 @@
 extension PoolLocks {
     private var executor: (any TaskExecutor)? { service.configuration.taskExecutor }
 
-    func readView() async throws -> PoolView {
-        try await service.poolReads.views.valueOrOwnRead(of: name, on: executor) {
+    func readView(sharing views: SharedReads<PoolView>) async throws -> PoolView {
+        try await views.valueOrOwnRead(of: name, on: executor) {
             let queue = try await status(of: queueName)
             return PoolView(queue: queue, entries: try await status(of: name))
         }

@@ -15,7 +15,9 @@ extension PoolRequest {
         guard service.isRemote, place.pauseEnd == nil, standIn == nil else { return nil }
         guard service.store.restartAware?.hasReconnected(within: OutagePause.length) != true else { return nil }
         guard ahead + count <= pool.list.count, pool.publishesList(count: count) else { return nil }
-        guard remainingLimit != .none, let view = try? await pool.readView(), isInTime() else { return nil }
+        guard remainingLimit != .none else { return nil }
+        let views = service.poolReads.viewsOfWaiters
+        guard let view = try? await pool.readView(sharing: views), isInTime() else { return nil }
         guard let room = PoolRoom(for: ticket, count: count, of: pool.list, in: view) else { return nil }
         var held: Resources = [:]
         do {

@@ -114,7 +114,7 @@ struct PoolRequest: Sendable {
     /// if several tried its lock at once, all but one would fail, even in an idle pool.
     private func tryOnce() async throws -> LeaseGroup {
         try service.checkOpen()
-        let view = try await pool.readView()
+        let view = try await pool.readView(sharing: service.poolReads.viewsOfTries)
         let tickets = view.waiters.map(\.ticket)
         let earlier = pool.goesNext ? tickets.filter(\.goesNext) : tickets
         var held: Resources = [:]

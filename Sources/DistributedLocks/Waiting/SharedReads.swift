@@ -49,13 +49,15 @@ package final class SharedReads<Value: Sendable>: Sendable {
         return try await outcome.value().get()
     }
 
-    /// The same, but a task that finds no other doing so reads for itself. So a lone request needs no further task.
+    /// The same, but a task that finds no read under way reads for itself. So a lone request needs no further task.
     func valueOrOwnRead(
         of name: LockName,
         on executor: (any TaskExecutor)?,
         _ read: @escaping @Sendable () async throws -> Value
     ) async throws -> Value {
-        guard alone.withLock({ $0.insert(name).inserted }) else { return try await value(of: name, on: executor, read) }
+        guard names.withLock({ $0[name] == nil }), alone.withLock({ $0.insert(name).inserted }) else {
+            return try await value(of: name, on: executor, read)
+        }
         defer { alone.withLock { _ = $0.remove(name) } }
         return try await read()
     }
