@@ -36,10 +36,13 @@ import Testing
     private func expectOneRoundTrip<S: Scene>(_ scene: S) async throws {
         let serve = try await startServe(scene)
         let writer = try await scene.otherLock.acquire()
+        let connections = scene.network.acceptedCount
         let rule = scene.proxy.when(nth: 2, .holdReply, S.Target.requests(.acquire))
         let ids = try await sendBurst(Array(repeating: ["shared": true], count: Self.count), to: serve, scene)
         try await scene.waitForWaiters(Self.count)
         try await rule.happened()
+        // A client that gives up on the held reply gets there too, on a new connection.
+        #expect(scene.network.acceptedCount == connections)
         rule.letGo()
         await writer.release()
         for id in ids { try await serve.event("held", of: id) }
