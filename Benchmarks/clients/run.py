@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Measures the clients for Python and JavaScript on Redis, and prints Markdown tables.
 
-    run.py DLOCK PROXY all|cycle|handoff|parallel|javascript|memory SECONDS ROUNDS LOCKS
+    run.py DLOCK PROXY all|cycle|handoff|parallel|crowds|javascript|memory SECONDS ROUNDS LOCKS
 """
 
 import json
@@ -31,6 +31,15 @@ TITLES = {
     "renewing": "python-redis-lock, renewing",
     "expiring": "python-redis-lock, not renewing",
     "asyncio": "redis-py, asyncio",
+    "script": "a script on redis-py",
+}
+# The kind, size, tasks and seconds of work for crowd.py.
+CROWDS = {
+    "64 readers": ("readers", 64, 64, 0),
+    "64 tasks, 100 permits": ("permits", 100, 64, 0),
+    "64 tasks, 8 permits": ("permits", 8, 64, 0),
+    "32 tasks, a pool of 100, 5 ms of work": ("pool", 100, 32, 0.005),
+    "32 tasks, a pool of 8, 5 ms of work": ("pool", 8, 32, 0.005),
 }
 
 Result = TypeVar("Result")
@@ -60,8 +69,11 @@ class Bench(NamedTuple):
         return self.seconds + TIMEOUT_SECONDS
 
     def start(self, stack: ExitStack, scenario: str, client: str, *numbers: float) -> subprocess.Popen[str]:
-        program = [".venv/bin/python", "-B", "-m", "Benchmarks.clients.worker", scenario, client]
-        command = ["setpriv", "--pdeathsig", "SIGKILL", *program, self.server.url, self.dlock, *map(str, numbers)]
+        return self.start_module(stack, "worker", scenario, client, self.server.url, self.dlock, *numbers)
+
+    def start_module(self, stack: ExitStack, module: str, *arguments: object) -> subprocess.Popen[str]:
+        program = [".venv/bin/python", "-B", "-m", f"Benchmarks.clients.{module}"]
+        command = ["setpriv", "--pdeathsig", "SIGKILL", *program, *map(str, arguments)]
         environment = {**os.environ, "PYTHONPATH": "Clients/Python"}
         worker = subprocess.Popen(command, env=environment, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
         stack.enter_context(worker)
@@ -86,6 +98,11 @@ class Bench(NamedTuple):
     def parallel(self, client: str) -> float:
         with ExitStack() as stack:
             worker = self.start(stack, "parallel", client, self.warm_up, self.seconds)
+            return float(output_of(worker, self.timeout))
+
+    def crowd(self, url: str, case: Sequence[object], client: str) -> float:
+        with ExitStack() as stack:
+            worker = self.start_module(stack, "crowd", client, url, self.dlock, self.warm_up, self.seconds, *case)
             return float(output_of(worker, self.timeout))
 
     def contended(self, work_ms: int, client: str) -> Verdict:
@@ -155,6 +172,16 @@ def print_parallel(bench: Bench) -> None:
         print_row([TITLES[client], *compare(rates, client, "asyncio")])
 
 
+def print_crowds(bench: Bench) -> None:
+    print_header("One name from asyncio, at 1 ms", ["case", "client"], ["holds per second", "relative rate"])
+    with ExitStack() as stack:
+        url = f"redis://127.0.0.1:{Proxy(stack, bench.proxy, bench.server.port, 0.001).port}"
+        for title, case in CROWDS.items():
+            rates = bench.in_turn(["dlock", "script"], partial(bench.crowd, url, case))
+            for client in rates:
+                print_row([title, TITLES[client], *compare(rates, client, "script")])
+
+
 def print_javascript(bench: Bench) -> None:
     for case in javascript.CASES:
         with ExitStack() as stack:
@@ -198,6 +225,7 @@ PARTS = {
     "cycle": print_cycle,
     "handoff": print_handoff,
     "parallel": print_parallel,
+    "crowds": print_crowds,
     "javascript": print_javascript,
     "memory": print_memory,
 }
