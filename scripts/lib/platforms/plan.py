@@ -37,7 +37,9 @@ def manifest() -> Any:
     """The manifest as `swift test` in the check reads it."""
     environment = {name: value for name, value in os.environ.items() if name != "DISTRIBUTED_LOCKS_CHECK"}
     environment["DISTRIBUTED_LOCKS_WARNINGS_AS_ERRORS"] = "1"
-    result = subprocess.run(["swift", "package", "dump-package"], cwd=ROOT, env=environment, check=True, stdout=subprocess.PIPE)
+    # In a folder of its own, since `swift test` keeps the usual one locked while its tests run.
+    command = ["swift", "package", "--scratch-path", str(BUILD / "platforms/manifest"), "dump-package"]
+    result = subprocess.run(command, cwd=ROOT, env=environment, check=True, stdout=subprocess.PIPE)
     return json.loads(result.stdout)
 
 
@@ -71,7 +73,8 @@ def dependencies(target: Any) -> set[str]:
 def read() -> Plan:
     """Needs a debug build with tests."""
     package = manifest()
-    traits = [f"-D{trait['name']}" for trait in package["traits"] if trait["name"] != "default"]
+    # The build of `swift test` lacks swift-configuration. The code of that trait is the same on all systems.
+    traits = [f"-D{trait['name']}" for trait in package["traits"] if trait["name"] not in ("default", "ConfigurationSupport")]
     modules: dict[str, Module] = {}
     c_folders: dict[str, pathlib.Path] = {}
     for target in package["targets"]:
