@@ -5,7 +5,7 @@
     parts.py --list
 
 BUNDLE is the program with all tests, LOGS a folder for what each part writes. Exits with 1 if a test fails, or if one is
-skipped while CI is set in the environment. DLOCK_SKIP_PARTS names parts that have already run.
+skipped while CI is set in the environment. DLOCK_SKIP_PARTS names parts to leave out.
 """
 
 import argparse
