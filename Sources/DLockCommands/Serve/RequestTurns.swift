@@ -39,7 +39,9 @@ final class RequestTurns: Sendable {
         let turns: RequestTurns
 
         init(id: Int64, name: LockName, turns: RequestTurns) {
-            (self.id, self.name, self.turns) = (id, name, turns)
+            self.id = id
+            self.name = name
+            self.turns = turns
         }
 
         func beginAttempt(on connection: Int) throws(OutOfTurn) {

@@ -48,7 +48,8 @@ struct RequestRunTests {
         /// A store may retry on the next connection without reporting the failure.
         mutating func breakConnection() {
             runnable += (answersUnderWay + requestsUnderWay).map { ($0, true) }
-            (requestsUnderWay, answersUnderWay) = ([], [])
+            requestsUnderWay = []
+            answersUnderWay = []
             connection += 1
         }
 
