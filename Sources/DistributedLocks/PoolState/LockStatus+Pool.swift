@@ -28,7 +28,7 @@ extension LockStatus {
         }
         return queued.filter { waiter in
             guard let owner = waiter.owner, let entries = entryCounts[owner.low] else { return true }
-            return entries < waiter.poolTicket.count
+            return entries < PoolTicket(of: waiter.holder, withList: false)?.count ?? 1
         }
     }
 

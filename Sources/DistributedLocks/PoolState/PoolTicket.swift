@@ -19,8 +19,9 @@ extension PoolTicket {
     /// Up to this many bytes of the waiter's own label take precedence over its list.
     private static let reservedForLabel = 64
 
-    /// Parses the label of a waiter; `nil` if it is not a ticket.
-    init?(of holder: Holder) {
+    /// Parses the label of a waiter; `nil` if it is not a ticket. Most of the time goes into the list, so a caller that
+    /// does not need it can leave it out.
+    init?(of holder: Holder, withList: Bool = true) {
         let holder = NextLabel.decode(holder)
         guard let text = holder.label?.utf8, text.starts(with: Self.word.utf8) else { return nil }
         let comma = UInt8(ascii: ",")
@@ -32,7 +33,8 @@ extension PoolTicket {
         guard let end = rest.indices.dropLast().first(where: { rest[$0] == comma && rest[$0 + 1] == comma }) else {
             return nil
         }
-        let (list, label) = (rest[..<end].split(separator: comma).map { ResourceName($0) }, rest[(end + 2)...])
+        let list = withList ? rest[..<end].split(separator: comma).map { ResourceName($0) } : []
+        let label = rest[(end + 2)...]
         self.init(
             count: Int(count),
             list: list.isEmpty ? nil : list,
@@ -68,7 +70,7 @@ extension Holder {
     var withOwnLabel: Holder {
         var holder = decoded
         if let entry = PoolEntry(of: self) { holder.label = entry.label }
-        if let ticket = PoolTicket(of: self) { holder.label = ticket.label }
+        if let ticket = PoolTicket(of: self, withList: false) { holder.label = ticket.label }
         return HoldMark.decode(holder)
     }
 }

@@ -100,9 +100,10 @@ package struct PoolLocks: Sendable {
             guard seen.insert(Array(resource.utf8)).inserted else {
                 throw .invalid("the resource \"\(resource)\" is listed twice; give each resource a name of its own")
             }
-            guard (try? PoolLayout(name: name).lock(of: ResourceName(resource.utf8))) != nil else {
-                throw .invalid("the name of the pool is too long for the resource \"\(resource)\"; shorten it")
-            }
+        }
+        let longest = resources.max { $0.utf8.count < $1.utf8.count } ?? ""
+        guard (try? PoolLayout(name: name).lock(of: ResourceName(longest.utf8))) != nil else {
+            throw .invalid("the name of the pool is too long for the resource \"\(longest)\"; shorten it")
         }
     }
 }

@@ -47,8 +47,13 @@ public struct OwnerID: Hashable, Sendable, CustomStringConvertible {
     package func isInside(_ outer: OwnerID) -> Bool { high == outer.low }
 
     /// Reads the text of ``description``; `nil` for any other text.
-    public init?(_ text: some StringProtocol) {
-        var digits = text.utf8.makeIterator()
+    public init?(_ text: some StringProtocol) { self.init(digits: text.utf8) }
+
+    /// The same, but specialized. A store reads one ID for each holder and waiter of a status.
+    package init?(_ text: Substring) { self.init(digits: text.utf8) }
+
+    private init?(digits: some Sequence<UInt8>) {
+        var digits = digits.makeIterator()
         guard let high = Self.number(from: &digits), let low = Self.number(from: &digits), digits.next() == nil else {
             return nil
         }
