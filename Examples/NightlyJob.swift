@@ -15,6 +15,6 @@ public func sendNightlyReport(
     // The day has had its run, but that has thrown, or its machine has died. `rerun` repeats it.
     case .alreadyDone(let run) where run.hasFailed: "may not have been sent: the run by \(run) has not succeeded"
     case .alreadyDone(let run): "sent already, by \(run)"
-    case .busy(let contention): "being sent, by \(contention.holders)"
+    case .busy(let contention): "not sent: the lock is held by \(contention.holders)"
     }
 }

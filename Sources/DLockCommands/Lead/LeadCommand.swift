@@ -14,7 +14,8 @@ struct LeadCommand: ParsableCommand {
               dlock lead --store redis://db1 scheduler -- ./scheduler
 
             One machine leads, and runs the command as 'dlock run' does. The others stand by. If the leader loses the lock, its \
-            command is terminated before another machine takes over, except after a forced release. DLOCK_TOKEN has the term number.
+            command is terminated before another machine takes over, except after a forced release, a loss of \
+            the store's data, or a pause of the leader's machine. DLOCK_TOKEN has the term number.
 
             If the command exits by itself, dlock exits with its code, and the next machine leads.
             """

@@ -14,7 +14,7 @@ struct RunCommand: ParsableCommand {
             Examples:
               dlock run backup -- pg_dump mydb
               dlock run --wait 30s --store redis://db1 backup -- ./job
-              dlock run --once-each day report -- ./report.sh
+              dlock run --once-each day --store redis://db1 report -- ./report.sh
 
             dlock waits in a queue for the lock, and runs the command with the same terminal, signals and exit code as without \
             dlock. It sets DLOCK_NAME to the name, and DLOCK_TOKEN to the fencing token.

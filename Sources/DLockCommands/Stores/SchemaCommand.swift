@@ -15,7 +15,7 @@ struct SchemaCommand: AsyncParsableCommand {
         usage: "dlock schema [<options>]",
         discussion: """
             Examples:
-              dlock schema --apply --store "$DATABASE_URL"
+              DLOCK_STORE="$DATABASE_URL" dlock schema --apply
               dlock schema | psql -v ON_ERROR_STOP=1 "$DATABASE_URL"
 
             The first lock installs the schema if its role may. Otherwise an administrator or a migration does. \

@@ -3,7 +3,7 @@ import CPostgresSchema
 /// Assembles the one statement that installs or upgrades the schema, from the SQL files that are compiled in.
 ///
 /// An upgrade runs only the table changes that the database lacks, and replaces all routines. So a released step must
-/// never change, and any change of the SQL needs a new version. CONTRIBUTING.md has the rules.
+/// never change, and any change of the SQL needs a new version. docs/internals/postgres-schema.md has the rules.
 struct SchemaScript {
     /// Reads the version from the source of a routine; no row if there is none. The table `meta` is not used, since
     /// replication and restores can bring one of another version.
