@@ -69,14 +69,28 @@ package struct BodyChecker: Sendable {
         return found
     }
 
-    /// A later request of a pool may take only what no earlier waiter can use.
+    /// A later request of a pool may take only what no earlier waiter can use, unless there is room for both.
     private var overtakings: [String] {
         let removals = forces(of: "gpu:pool")
         return turns.flatMap { first -> [String] in
             guard let queued = first.queued, !removals.contains(where: { $0.overlaps(first.time) }) else { return [] }
             return turns.filter { queued < $0.time.lowerBound && $0.entry < first.entry }
-                .filter { $0.got.contains(where: first.list.contains) }.map { "\($0) has overtaken \(first)" }
+                .filter { $0.got.contains(where: first.list.contains) && !mayHaveRoom(for: $0, beside: first) }
+                .map { "\($0) has overtaken \(first)" }
         }
+    }
+
+    /// Whether both have the same list, and it suffices for them and for the bodies that ran throughout the later call.
+    private func mayHaveRoom(for later: WorkloadEvent.PoolTurn, beside first: WorkloadEvent.PoolTurn) -> Bool {
+        guard later.list == first.list else { return false }
+        let taken = first.list.count { resource in
+            holds.values.contains { hold in
+                hold.name == "gpu:pool:\(resource)" && hold.time.lowerBound < later.time.lowerBound
+                    && later.time.upperBound < hold.time.upperBound
+                    && !forces(of: "gpu").contains { $0.overlaps(hold.asked...hold.time.upperBound) }
+            }
+        }
+        return taken + first.got.count + later.got.count <= first.list.count
     }
 
     private var unexplainedOrders: [String] {

@@ -51,6 +51,18 @@ import Workload
         #expect(try violations(first, later("1"), .forced(id: "f", names: ["gpu:pool"], 1...2)) == 0)
     }
 
+    @Test func `A later request with the same list may pass only while there is room for both`() throws {
+        let list = ["0", "1"]
+        func first(getting got: [String]) -> WorkloadEvent {
+            .served(.init(list: list, got: got, time: 0...9, queued: 1, entry: 2))
+        }
+        let later = WorkloadEvent.served(.init(list: list, got: ["1"], time: 2...3, queued: nil, entry: 1))
+        let holder = WorkloadEvent.held(id: "h", .init("gpu:pool:0", mode: "x", owner: "h", asked: 0, time: 0...8))
+        #expect(try violations(first(getting: ["0"]), later) == 0)
+        #expect(try violations(first(getting: list), later) == 1)
+        #expect(try violations(first(getting: ["0"]), later, holder) == 1)
+    }
+
     @Test func `Only lost data excuses a second run`() throws {
         #expect(try violations(.ran(slot: "1", 2...3), .ran(slot: "1", 6...7), .dataLost(0...1)) == 1)
         #expect(try violations(.ran(slot: "1", 2...3), .ran(slot: "1", 6...7), .dataLost(4...5)) == 0)
