@@ -98,6 +98,63 @@ import Testing
         }
     }
 
+    /// The former holder asks again before the new one releases. Alone, its request would hold up that release.
+    @Test func `After a hand-over, the next acquire and the next release share a batch`() async throws {
+        try await schema.install()
+        try await withStore { store, proxy in
+            let lock = try LockService(store).lock("a", options: LockOptions(ttl: .seconds(3_600)))
+            let first = try await lock.acquire()
+            let second = try await lock.queue()
+            let handOver = proxy.when(.holdReply) { $0.has("release") }
+            async let released = first.release()
+            try await pass(.milliseconds(5), during: handOver)
+            let holder = try await second.value
+            #expect(await released == .released)
+
+            proxy.forget()
+            let calls = try #require(store.client.session?.completedCalls)
+            let third = Task { try await lock.acquire() }
+            try await waitUntil("the queued acquire") { store.client.session?.completedCalls != calls }
+            await holder.release()
+            let last = try await third.value
+            #expect(proxy.requests.count { $0.has("acquire") && $0.has("release") } == 1)
+            await last.release()
+        }
+    }
+
+    private final class Turn: RequestTurn {
+        func beginAttempt(on connection: Int) {}
+        func attemptFailed() {}
+    }
+
+    /// Otherwise it would reach the server before the retry of the failed one.
+    @Test func `A queued request of a run is taken back when an earlier one fails`() async throws {
+        try await schema.install()
+        try await withStore { store, proxy in
+            let session = try await store.client.connect(.unlimited)
+            let held = proxy.when(.holdReply) { $0.has("note") }
+            func send(_ name: String) throws -> Call {
+                let request = Request(.note, try LockName(name))
+                let call = Call(request, until: store.client.fixedDeadline, silenceLimit: .seconds(600), turn: Turn())
+                session.send(call)
+                return call
+            }
+            let first = try send("a")
+            try await held.happened()
+            clock.jump(by: .seconds(30))
+            let second = try send("a")
+            let unrelated = try send("b")
+            clock.jump(by: .seconds(30))
+            await #expect(throws: RequestFailure.overdue) { try await first.reply() }
+            try await waitUntil("the end of the queued call") { second.isDone }
+            await #expect(throws: RequestFailure.notSent("an earlier request for the lock has failed")) {
+                try await second.reply()
+            }
+            held.letGo()
+            try await unrelated.reply()
+        }
+    }
+
     /// The request ahead is answered at 40 s. So at 80 s only the call with a fixed deadline is overdue, and the one
     /// with a moving deadline follows at 100 s.
     @Test func `A timeout counts from the last answer to a request ahead`() async throws {

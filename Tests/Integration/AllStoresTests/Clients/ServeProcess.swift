@@ -35,6 +35,9 @@ struct ServeProcess: Sendable {
 
     // MARK: Requests
 
+    /// The id that the next request gets.
+    var nextID: Int { lastID.withLock { $0 } + 1 }
+
     /// Sends `acquire`, by default with a long lease, and returns its id.
     @discardableResult
     func request(_ names: [String], _ options: [String: any Sendable] = [:]) throws -> Int {

@@ -31,6 +31,16 @@ import Testing
         }
     }
 
+    /// Only the first names pass the argument parser.
+    @Test func `A long list of names is checked, and can be followed by options`() async throws {
+        let tool = CommandLineTool()
+        let names = (1...200).map(String.init)
+        let late = try await tool.shell("dlock status \(names.joined(separator: " ")) --format prometheus last")
+        #expect(late.output.split(separator: "\n").count { $0.hasPrefix("dlock_holders{") } == names.count + 1)
+        let empty = try await tool.shell("dlock status --format prometheus \(names.joined(separator: " ")) ''")
+        #expect(empty.exitCode == 64 && empty.output == "")
+    }
+
     @Test(arguments: TestedStore.allCases)
     func `A probe learns whether a holder runs on this machine`(_ store: TestedStore) async throws {
         try await store.with { tool in

@@ -65,6 +65,21 @@ import Testing
         try await end(releasing: value(of: request, after: Self.trip * 4))
     }
 
+    @Test(arguments: [(size: 100, trips: 0.4), (size: 8, trips: 4)])
+    func `A crowd takes few round trips for each hold, and shares them while there is room`(size: Int, trips: Double)
+        async throws
+    {
+        try inject()
+        let pool = try far.pool("gpu", of: 0..<size)
+        let holds = Recorder<Void>()
+        let count = 32
+        let tasks = (0..<count).map { _ in Task { try await pool.withResource { _, _ in holds.add(()) } } }
+        await scene.clock.advance(by: Self.trip * trips * Double(count))
+        #expect(holds.count == count)
+        try await end()
+        for task in tasks { try await task.value }
+    }
+
     @Test func `A ticket that is about to leave is no waiter, and closing waits for it`() async throws {
         try clients[1].line.inject(.stalledRequest, into: .release)
         let held = try await value(of: start { try await pool(2, on: far).acquire(.unlimited) }, after: .zero)

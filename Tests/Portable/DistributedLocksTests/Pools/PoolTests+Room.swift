@@ -83,6 +83,37 @@ extension PoolTests {
         await end(first, second, drain)
     }
 
+    enum Ending: CaseIterable {
+        case cancellation, timeout, closing
+    }
+
+    /// The request ends while it reads the pool, while it locks a resource, or while it adds the entry.
+    @Test(arguments: Ending.allCases, 2...5) func `A waiter that ends while it looks for room leaves nothing`(
+        _ ending: Ending,
+        afterTrips trips: Int
+    ) async throws {
+        let list = [0, 1, 2, 3]
+        let (line, first) = try await slowRequest(list)
+        let (slowLine, other) = client(3)
+        let trip = Duration.milliseconds(100)
+        try slowLine.keepInjecting(.delayedReply(trip), into: [.status])
+        try slowLine.keepInjecting(.delayedRequest(trip), into: [.acquire])
+        let end = trip * trips - trip / 2
+        let second = try await request(list, on: other, timeout: ending == .timeout ? end : nil)
+        await clock.advance(by: end)
+        if ending == .cancellation { second.cancel() }
+        let closing = Task { if ending == .closing { await other.close() } }
+        await clock.advance(by: .seconds(2))
+        // A grant that is on its way at the timeout still counts.
+        #expect(ending == .timeout || grants.all == [])
+        second.cancel()
+        await clock.advance(by: .seconds(1))
+        line.resume()
+        await self.end(first, second)
+        await closing.value
+        #expect(try await store.list().isEmpty)
+    }
+
     /// Each read of the slow client stalls until its turn to go on, while other requests come and go. Whatever they have
     /// taken by then, the slow request finds its resources without waiting for a release.
     @Test(arguments: 0..<6 as Range<UInt64>) func `Random later requests never take what a slow waiter needs`(

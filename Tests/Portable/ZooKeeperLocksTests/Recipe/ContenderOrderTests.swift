@@ -107,6 +107,13 @@ import Testing
         #expect(ContenderOrder(predecessors: claim + ["x-1-0000000005", "x-2-0000000006"]).waitersAhead == 2)
     }
 
+    @Test func `A waiter keeps the names of only a few contenders, however many are ahead`() {
+        let readers = (1_000_000_000..<1_000_001_000).map { "r\($0)__rlock__\($0)" }
+        let place = ContenderPlace(ContenderOrder(predecessors: readers))
+        #expect(place.holders == Array(readers.prefix(16)) && place.holderCount == 1_000)
+        #expect(place.blocker == readers.last && place.predecessors == nil)
+    }
+
     @Test func `In whatever order the nodes are listed, all see the same queue, and one is the first`() {
         for seed in 0..<300 as Range<UInt64> {
             var random = SeededGenerator(seed: seed)
