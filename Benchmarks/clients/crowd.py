@@ -1,22 +1,24 @@
 # SPDX-License-Identifier: Apache-2.0
 """Many asyncio tasks of one process on one name. Prints their holds per second.
 
-    crowd.py dlock|script URL DLOCK WARM_UP_SECONDS SECONDS readers|permits|pool SIZE TASKS WORK_SECONDS
+    crowd.py dlock|script|advisory|kazoo URL DLOCK WARM_UP_SECONDS SECONDS lock|readers|permits|pool SIZE TASKS WORK_SECONDS
 
 The script is what people write on redis-py: a sorted set for readers and permits, and a list for a pool. It has no
-token and no renewal, and only its pool has a queue.
+token and no renewal, and only its pool has a queue. The advisory lock has a connection for each task, and kazoo a
+thread. Each peer imports its own library, since they are in different environments.
 """
 
 import asyncio
 import sys
 import uuid
 from collections.abc import AsyncIterator, Callable
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import AbstractAsyncContextManager, AsyncExitStack, asynccontextmanager
 from functools import partial
 from time import monotonic
-from typing import Any
+from typing import Any, NamedTuple
+from urllib.parse import urlsplit
 
-import redis.asyncio  # type: ignore[import-not-found, unused-ignore]
 from distributed_locks import Locks  # type: ignore[import-not-found, unused-ignore]
 
 Block = Callable[[], AbstractAsyncContextManager[object]]
@@ -28,6 +30,19 @@ if redis.call('ZCARD', KEYS[1]) >= tonumber(ARGV[2]) then return 0 end
 return redis.call('ZADD', KEYS[1], now + 30, ARGV[1])
 """
 POLL_SECONDS = 0.001
+NAME = f"crowd-{uuid.uuid4().hex}"
+
+
+class Crowd(NamedTuple):
+    url: str
+    dlock: str
+    kind: str
+    size: int
+    tasks: int
+
+    @property
+    def resources(self) -> list[str]:
+        return [f"r{number}" for number in range(self.size)]
 
 
 @asynccontextmanager
@@ -50,18 +65,70 @@ async def script_resource(client: Any, name: str) -> AsyncIterator[None]:
         await client.lpush(name, resource)
 
 
-async def connect(stack: AsyncExitStack, library: str, url: str, dlock: str, kind: str, size: int) -> Block:
-    name = f"crowd-{uuid.uuid4().hex}"
-    resources = [f"r{number}" for number in range(size)]
-    if library == "dlock":
-        locks = await stack.enter_async_context(Locks(url, dlock=dlock))
-        options: dict[str, Any] = {"readers": {"shared": True}, "permits": {"permits": size}, "pool": {"one_of": resources}}
-        return partial(locks.lock, name, **options[kind])
-    client = await stack.enter_async_context(redis.asyncio.Redis.from_url(url, socket_timeout=None))
-    if kind == "pool":
-        await client.rpush(name, *resources)
-        return partial(script_resource, client, name)
-    return partial(script_permit, client, client.register_script(TAKE_PERMIT), name, size)
+@asynccontextmanager
+async def advisory_lock(idle: list[Any], suffix: str) -> AsyncIterator[None]:
+    connection = idle.pop()
+    await connection.execute(f"SELECT pg_advisory_lock{suffix}(1)")
+    try:
+        yield
+    finally:
+        await connection.execute(f"SELECT pg_advisory_unlock{suffix}(1)")
+        idle.append(connection)
+
+
+@asynccontextmanager
+async def kazoo_lock(make: Callable[[], Any], threads: ThreadPoolExecutor) -> AsyncIterator[None]:
+    lock = make()
+    loop = asyncio.get_running_loop()
+    await loop.run_in_executor(threads, lock.acquire)
+    try:
+        yield
+    finally:
+        await loop.run_in_executor(threads, lock.release)
+
+
+async def connect_dlock(stack: AsyncExitStack, crowd: Crowd) -> Block:
+    locks = await stack.enter_async_context(Locks(crowd.url, dlock=crowd.dlock))
+    options: dict[str, Any] = {
+        "lock": {},
+        "readers": {"shared": True},
+        "permits": {"permits": crowd.size},
+        "pool": {"one_of": crowd.resources},
+    }
+    return partial(locks.lock, NAME, **options[crowd.kind])
+
+
+async def connect_script(stack: AsyncExitStack, crowd: Crowd) -> Block:
+    import redis.asyncio  # type: ignore[import-not-found, unused-ignore]
+
+    client = await stack.enter_async_context(redis.asyncio.Redis.from_url(crowd.url, socket_timeout=None))
+    if crowd.kind == "pool":
+        await client.rpush(NAME, *crowd.resources)
+        return partial(script_resource, client, NAME)
+    return partial(script_permit, client, client.register_script(TAKE_PERMIT), NAME, crowd.size)
+
+
+async def connect_advisory(stack: AsyncExitStack, crowd: Crowd) -> Block:
+    import psycopg  # type: ignore[import-not-found, unused-ignore]
+
+    idle = []
+    for _ in range(crowd.tasks):
+        connection = await psycopg.AsyncConnection.connect(crowd.url, autocommit=True)
+        idle.append(await stack.enter_async_context(connection))
+    return partial(advisory_lock, idle, "_shared" if crowd.kind == "readers" else "")
+
+
+async def connect_kazoo(stack: AsyncExitStack, crowd: Crowd) -> Block:
+    from kazoo.client import KazooClient  # type: ignore[import-not-found, unused-ignore]
+
+    client = KazooClient(urlsplit(crowd.url).netloc)
+    client.start()
+    stack.callback(client.stop)
+    kind = client.ReadLock if crowd.kind == "readers" else client.Lock
+    return partial(kazoo_lock, partial(kind, f"/{NAME}"), stack.enter_context(ThreadPoolExecutor(crowd.tasks)))
+
+
+LIBRARIES = {"dlock": connect_dlock, "script": connect_script, "advisory": connect_advisory, "kazoo": connect_kazoo}
 
 
 async def rate(block: Block, tasks: int, size: int, work: float, seconds: float) -> float:
@@ -87,7 +154,7 @@ async def rate(block: Block, tasks: int, size: int, work: float, seconds: float)
 async def main() -> None:
     library, url, dlock, warm_up, seconds, kind, size, tasks, work = sys.argv[1:]
     async with AsyncExitStack() as stack:
-        block = await connect(stack, library, url, dlock, kind, int(size))
+        block = await LIBRARIES[library](stack, Crowd(url, dlock, kind, int(size), int(tasks)))
         measure = partial(rate, block, int(tasks), int(size), float(work))
         await measure(float(warm_up))
         print(await measure(float(seconds)))

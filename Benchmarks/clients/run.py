@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Measures the clients for Python and JavaScript on Redis, and prints Markdown tables.
+"""Measures the clients for Python and JavaScript, mostly on Redis, and prints Markdown tables.
 
     run.py DLOCK PROXY all|cycle|handoff|parallel|crowds|javascript|memory SECONDS ROUNDS LOCKS
 """
@@ -14,10 +14,11 @@ from contextlib import ExitStack
 from functools import partial
 from statistics import median
 from typing import NamedTuple, TypeVar
+from urllib.parse import urlsplit
 
 from Benchmarks.markdown import print_header, print_row
 from Benchmarks.network.proxy import Proxy
-from Benchmarks.servers import redis
+from Benchmarks.servers import postgres, redis, zookeeper
 from Benchmarks.servers.processes import TIMEOUT_SECONDS
 
 from . import javascript
@@ -32,6 +33,8 @@ TITLES = {
     "expiring": "python-redis-lock, not renewing",
     "asyncio": "redis-py, asyncio",
     "script": "a script on redis-py",
+    "advisory": "advisory lock, psycopg",
+    "kazoo": "kazoo",
 }
 # The kind, size, tasks and seconds of work for crowd.py.
 CROWDS = {
@@ -40,7 +43,10 @@ CROWDS = {
     "64 tasks, 8 permits": ("permits", 8, 64, 0),
     "32 tasks, a pool of 100, 5 ms of work": ("pool", 100, 32, 0.005),
     "32 tasks, a pool of 8, 5 ms of work": ("pool", 8, 32, 0.005),
+    "8 tasks, exclusive": ("lock", 1, 8, 0),
 }
+# The kinds that each peer is measured with.
+CROWD_KINDS = {"script": ("readers", "permits", "pool"), "advisory": ("readers", "lock"), "kazoo": ("readers",)}
 
 Result = TypeVar("Result")
 
@@ -71,8 +77,8 @@ class Bench(NamedTuple):
     def start(self, stack: ExitStack, scenario: str, client: str, *numbers: float) -> subprocess.Popen[str]:
         return self.start_module(stack, "worker", scenario, client, self.server.url, self.dlock, *numbers)
 
-    def start_module(self, stack: ExitStack, module: str, *arguments: object) -> subprocess.Popen[str]:
-        program = [".venv/bin/python", "-B", "-m", f"Benchmarks.clients.{module}"]
+    def start_module(self, stack: ExitStack, module: str, *arguments: object, venv: str = ".venv") -> subprocess.Popen[str]:
+        program = [f"{venv}/bin/python", "-B", "-m", f"Benchmarks.clients.{module}"]
         command = ["setpriv", "--pdeathsig", "SIGKILL", *program, *map(str, arguments)]
         environment = {**os.environ, "PYTHONPATH": "Clients/Python"}
         worker = subprocess.Popen(command, env=environment, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
@@ -102,7 +108,8 @@ class Bench(NamedTuple):
 
     def crowd(self, url: str, case: Sequence[object], client: str) -> float:
         with ExitStack() as stack:
-            worker = self.start_module(stack, "crowd", client, url, self.dlock, self.warm_up, self.seconds, *case)
+            venv = ".venv-postgres" if client == "advisory" else ".venv"
+            worker = self.start_module(stack, "crowd", client, url, self.dlock, self.warm_up, self.seconds, *case, venv=venv)
             return float(output_of(worker, self.timeout))
 
     def contended(self, work_ms: int, client: str) -> Verdict:
@@ -172,14 +179,27 @@ def print_parallel(bench: Bench) -> None:
         print_row([TITLES[client], *compare(rates, client, "asyncio")])
 
 
-def print_crowds(bench: Bench) -> None:
-    print_header("One name from asyncio, at 1 ms", ["case", "client"], ["holds per second", "relative rate"])
+def print_crowds_beside(bench: Bench, peer: str, url: str) -> None:
+    port = urlsplit(url).port or 0
     with ExitStack() as stack:
-        url = f"redis://127.0.0.1:{Proxy(stack, bench.proxy, bench.server.port, 0.001).port}"
+        url = url.replace(f":{port}", f":{Proxy(stack, bench.proxy, port, 0.001).port}")
         for title, case in CROWDS.items():
-            rates = bench.in_turn(["dlock", "script"], partial(bench.crowd, url, case))
-            for client in rates:
-                print_row([title, TITLES[client], *compare(rates, client, "script")])
+            if case[0] in CROWD_KINDS[peer]:
+                rates = bench.in_turn(["dlock", peer], partial(bench.crowd, url, case))
+                own, ratio = compare(rates, "dlock", peer)
+                print_row([title, TITLES[peer], own, compare(rates, peer, peer)[0], ratio])
+
+
+def print_crowds(bench: Bench) -> None:
+    print_header("Holds of one name per second, from asyncio at 1 ms", ["case", "peer"], ["dlock", "peer", "relative rate"])
+    print_crowds_beside(bench, "script", bench.server.url)
+    with ExitStack() as stack:
+        print_crowds_beside(bench, "advisory", postgres.start(stack))
+    with ExitStack() as stack:
+        url = f"zookeeper://{zookeeper.Ensemble(stack, 1, forced_sync=False).hosts}/locks"
+        # A JVM warms up slowly.
+        bench._replace(seconds=10 * bench.warm_up).crowd(url, CROWDS["64 readers"], "dlock")
+        print_crowds_beside(bench, "kazoo", url)
 
 
 def print_javascript(bench: Bench) -> None:
