@@ -57,6 +57,10 @@ final class RequestTurns: Sendable {
             next?.open(())
         }
 
+        func link(_ owner: OwnerID) -> OwnerID? {
+            turns.state.withLock { $0.order.link(id, for: name, as: owner) }
+        }
+
         func attemptFailed() {
             turns.state.withLock { $0.order.attemptFailed(of: id, for: name) }
         }

@@ -22,6 +22,8 @@ struct RequestOrder {
         /// Whether the store can take it in a run.
         var joinsRun = false
         var attempt = Attempt.none
+        /// Its claim, once the store has linked it to the one before it.
+        var owner: OwnerID?
     }
 
     /// How far a request of a run has got.
@@ -85,6 +87,12 @@ struct RequestOrder {
             return .go
         }
 
+        mutating func link(_ id: Int64, as owner: OwnerID) -> OwnerID? {
+            guard let index = sent.firstIndex(where: { $0.id == id }) else { return nil }
+            sent[index].owner = owner
+            return sent[..<index].last { $0.owner != nil }?.owner
+        }
+
         mutating func attemptFailed(of id: Int64) {
             guard let index = sent.firstIndex(where: { $0.id == id }), sent[index].attempt != .none else { return }
             sent[index].attempt = .failed
@@ -130,6 +138,11 @@ struct RequestOrder {
     /// them in that order, or only a part from the start. After a failure, the requests go one by one.
     mutating func beginAttempt(of id: Int64, for name: LockName, on connection: Int) -> Clearance {
         lines[name]?.beginAttempt(of: id, on: connection) ?? .go
+    }
+
+    /// See `RequestTurn.link(_:)`.
+    mutating func link(_ id: Int64, for name: LockName, as owner: OwnerID) -> OwnerID? {
+        lines[name]?.link(id, as: owner)
     }
 
     mutating func attemptFailed(of id: Int64, for name: LockName) {

@@ -15,6 +15,12 @@ package protocol RequestTurn: AnyObject, Sendable {
     /// - Throws: If the attempt could overtake an earlier request.
     func beginAttempt(on connection: Int) throws(OutOfTurn)
 
+    /// For a server that can refuse a request and accept the next one, and can check whether it has a claim.
+    ///
+    /// - Parameter owner: This request's claim, which is being written to the connection.
+    /// - Returns: The last unanswered claim before it. The server must decline this request unless it has that claim.
+    func link(_ owner: OwnerID) -> OwnerID?
+
     /// The attempt has had no answer that counts, so later requests have to wait for a retry.
     func attemptFailed()
 }

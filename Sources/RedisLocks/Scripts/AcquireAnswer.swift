@@ -11,6 +11,8 @@ enum AcquireAnswer: Sendable {
     case busy(Blocker, ahead: Int)
     /// The claim was given back before this request reached the server.
     case withdrawn
+    /// The server lacks the claim that this one was to follow, and has changed nothing.
+    case early
     /// The name is in use as a semaphore with another number of permits.
     case otherLimit(Int)
 
@@ -24,6 +26,10 @@ enum AcquireAnswer: Sendable {
         guard let fields = reply.elements, let state = fields.first?.text else { return nil }
         if state == "withdrawn" {
             self = .withdrawn
+            return
+        }
+        if state == "early" {
+            self = .early
             return
         }
         if state == "limit", fields.count == 2 {

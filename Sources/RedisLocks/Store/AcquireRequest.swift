@@ -33,7 +33,9 @@ struct AcquireRequest: RoutedRequest {
             // No key for moving slots: this script can stop only between consistent steps.
             call.keys.append(keys)
             call.arguments.append(record.claimant.queued(at: attempt.queuedAt), store.texts, salt: call.salt)
-            return call.arguments.append(record.mayWait ? "1" : "0")
+            call.arguments.append(record.mayWait ? "1" : "0")
+            if let earlier = turn?.link(record.owner) { call.arguments.append(earlier) }
+            return
         }
         if record.mode == .exclusive {
             call.keys.append(keys, withClients: false)

@@ -67,6 +67,7 @@ extension RedisStore: QueueStore {
             }
             return .busy(Contention(holders: blocker.holders, ahead: ahead))
         case .decided(.withdrawn): return .withdrawn
+        case .decided(.early): return .declined(queuedAt: attempt.queuedAt)
         case .decided(.otherLimit(let limit)): return .otherLimit(limit)
         }
     }

@@ -124,6 +124,7 @@ import Testing
 
     private final class Turn: RequestTurn {
         func beginAttempt(on connection: Int) {}
+        func link(_ owner: OwnerID) -> OwnerID? { nil }
         func attemptFailed() {}
     }
 

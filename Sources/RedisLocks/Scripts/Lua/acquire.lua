@@ -1,14 +1,25 @@
 -- Takes a lock, or joins its queue. Sent again under the same owner it does no harm: an answer may have been lost.
 -- KEYS  lock, fence, queue, clients
--- ARGV  the claim (see `ask`), '1' to wait or '0'
+-- ARGV  the claim (see `ask`), '1' to wait or '0', and optionally the owner of a claim that it must not pass
 -- Returns the fencing token if the lock is granted: a number if no other claim wants it, and otherwise a text. Or else:
 --   {'queued' | 'busy', how many are ahead, when it was queued, what is in the way (see `obstacle`)}
 --   {'limit', the mode that is in use}
 --   {'withdrawn'} for a late copy of a claim that was given back
+--   {'early'} if the lock has no such earlier claim; nothing is changed
 -- and {'more', one of these} if the hand-over needs another call: a release of an owner without a claim.
 -- Any answer comes as {'unsent', the answer, {channel, text, ...}} if the caller has to publish messages, see `tell`.
 -- @include times.lua
 -- @include grace.lua
+
+-- A client may send this before it has the answer for its earlier claim, which the server may have refused, as with NOSCRIPT.
+local function has_claim(owner)
+    local fields = redis.call('HMGET', KEYS[4], owner, 'held:' .. owner)
+    return fields[1] or fields[2] or redis.call('TYPE', KEYS[1]).ok == 'string' and redis.call('GETRANGE', KEYS[1], '0', '31') == owner
+end
+
+if ARGV[8] and not has_claim(ARGV[8]) then
+    return { 'early' }
+end
 
 -- Without waiters there are two usual cases, which take as few steps as possible: the lock is free, or this claim is one more
 -- reader or holder of a permit. Returns nothing in any other case.

@@ -84,4 +84,36 @@ import Testing
         // PostgreSQL gets several requests as one.
         try await store.withScene { try await expectOrder($0, through: cut, at: store == .postgres ? 2 : 5) }
     }
+
+    /// Redis accepts the rest of the run, as when another client has loaded the script again after a flush.
+    @Test(arguments: [false, true]) func `A run keeps its order if Redis refuses one of its requests`(isFree: Bool)
+        async throws
+    {
+        try await RedisScene.with { scene in
+            let serve = try await startServe(scene)
+            let holder = isFree ? nil : try await scene.otherLock.acquire()
+            let seen = Shared(0)
+            let refusal = scene.proxy.refuse("NOSCRIPT No matching script", times: 1) { command in
+                guard command.runs(.acquire) else { return false }
+                return seen.withLock { count in
+                    count += 1
+                    return count == 4
+                }
+            }
+            let options: [String: any Sendable] = isFree ? ["permits": Self.count] : [:]
+            let ids = try await sendBurst(Array(repeating: options, count: Self.count), to: serve, scene)
+            try await refusal.happened()
+            if let holder {
+                try await scene.waitForWaiters(Self.count)
+                await holder.release()
+            }
+            var tokens: [UInt64] = []
+            for id in ids {
+                tokens += try await serve.event("held", of: id).tokens?.compactMap { UInt64($0) } ?? []
+                if !isFree { try await serve.release(id) }
+            }
+            #expect(tokens.count == Self.count && tokens == tokens.sorted())
+            try await serve.close()
+        }
+    }
 }

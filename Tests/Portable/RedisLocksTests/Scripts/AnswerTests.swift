@@ -65,6 +65,7 @@ import Testing
         #expect(!blocker.handsOver && blocker.remaining == nil)
         #expect(blocker.holders == [Holder(label: "another program's lock")])
         guard case .withdrawn? = AcquireAnswer(.array([.text("withdrawn")])),
+            case .early? = AcquireAnswer(.array([.text("early")])),
             case .otherLimit(4)? = AcquireAnswer(.array([.text("limit"), .text("p4")])),
             case .queued(let free, _, _)? = AcquireAnswer(.array(Self.waiting("queued", Self.blocker("none", []))))
         else {
