@@ -12,15 +12,15 @@ struct SystemTrust: Sendable {
     #else
         static let hasOwnVerifier = false
         /// Paths to skip in the variables. NIOSSL loads them anyway, and many container images name them.
-        private static let defaultPaths: Set = [HashedFolder.system.bundlePath, HashedFolder.system.path]
+        private static let defaultPaths: Set = ["/etc/ssl/certs/ca-certificates.crt", "/etc/ssl/certs"]
     #endif
 
-    private let systemFolder: HashedFolder
+    private let roots: NIOSSLTrustRoots
     private let files: [String]
     private let folders: [String]
 
-    init(folder: HashedFolder = .system, variable: (String) -> String?) {
-        systemFolder = folder
+    init(roots: NIOSSLTrustRoots = .default, variable: (String) -> String?) {
+        self.roots = roots
         let files = variable("SSL_CERT_FILE").map { [$0] } ?? []
         let folders = (variable("SSL_CERT_DIR") ?? "").split(separator: ":").map(String.init)
         self.files = files.filter { !Self.defaultPaths.contains($0) }
@@ -34,12 +34,8 @@ struct SystemTrust: Sendable {
         // BoringSSL tries only one CA of a name, so an expired CA would hide its renewal.
         let added = found.filter { $0.flawOfDates(at: now) == nil }.compactMap(\.asAnchor)
         var configuration = configuration
+        configuration.trustRoots = roots
         configuration.additionalTrustRoots = [.certificates(added)]
-        // The hashed folder is faster to load than the bundle. But an added CA would hide CAs of the same name in the
-        // folder, while it does not hide those in the bundle.
-        if added.isEmpty, !Self.hasOwnVerifier, systemFolder.canReplaceBundle(at: now) {
-            configuration.trustRoots = .file(systemFolder.path)
-        }
         do {
             return try NIOSSLContext(configuration: configuration)
         } catch _ where !added.isEmpty && !Self.hasOwnVerifier {

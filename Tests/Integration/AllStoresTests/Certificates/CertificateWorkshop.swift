@@ -70,7 +70,7 @@ final class CertificateWorkshop {
 
     /// Connects a `TLSClient` in memory to a server that sends these certificates.
     ///
-    /// `trusted` is the client's CA file. If it is `nil`, the client trusts the system's CAs: those in `systemFolder`,
+    /// `trusted` is the client's CA file. If it is `nil`, the client trusts the system's CAs: those in `systemRoots`,
     /// and those that the environment `variables` name.
     ///
     /// - Returns: The error of the client; `nil` if its data has reached the server.
@@ -78,14 +78,14 @@ final class CertificateWorkshop {
         of sent: [CertificateRecipe],
         trusting trusted: [CertificateRecipe]?,
         variables: [String: String] = [:],
-        systemFolder: HashedFolder = .system
+        systemRoots: NIOSSLTrustRoots = .default
     ) throws -> String? {
         var options = ServerTLS()
         if let trusted {
             options.trustRoots = "ca"
             options.contents["ca"] = try Array(Data(contentsOf: URL(filePath: file("trusted", of: trusted))))
         }
-        let client = try TLSClient(options, system: SystemTrust(folder: systemFolder) { variables[$0] })
+        let client = try TLSClient(options, system: SystemTrust(roots: systemRoots) { variables[$0] })
         let outcome = try connect(toServerSending: sent) { try client.encrypt($0, to: "db.test") }
         if let error = outcome.error { return "\(error)" }
         guard outcome.serverHasRead else { throw TestFailure("the handshake is stuck") }

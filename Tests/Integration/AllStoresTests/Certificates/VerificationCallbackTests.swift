@@ -108,16 +108,13 @@ import Testing
         of sent: [CertificateRecipe],
         belowSystemCA anchor: CertificateRecipe
     ) async throws -> String? {
-        let other = CertificateRecipe.authority(.init("other"))
-        return try await blocking {
+        try await blocking {
             let workshop = try CertificateWorkshop()
-            let folder = HashedFolder(path: workshop.folder.file("system"))
-            try FileManager.default.createDirectory(atPath: folder.path, withIntermediateDirectories: false)
+            let folder = workshop.folder.file("system")
+            try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: false)
             _ = try workshop.file("system/anchor.pem", of: [anchor])
-            _ = try workshop.file("system/other.pem", of: [other])
-            try ChildProgram.run(["openssl", "rehash", folder.path])
-            _ = try workshop.file("system/ca-certificates.crt", of: [other])
-            return try workshop.refusal(of: sent, trusting: nil, systemFolder: folder)
+            try ChildProgram.run(["openssl", "rehash", folder])
+            return try workshop.refusal(of: sent, trusting: nil, systemRoots: .file(folder))
         }
     }
 
