@@ -10,7 +10,8 @@ import DistributedLocks
 ///
 /// 1. The top certificate fails, unless it is a trusted root.
 /// 2. Certificates that the server has sent fail if their extensions do not fit.
-/// 3. From the top down, each passes if its signature and dates are right. A top that is no root is skipped.
+/// 3. From the top down, each passes if its signature and dates are right. Before swift-nio-ssl 2.38.1, a top that is
+///    no root is skipped.
 /// 4. Certificates that break a name constraint fail.
 ///
 /// Certificates outside the chain are never reported. NIOSSL does not promise this order, so a success out of order
@@ -25,6 +26,7 @@ struct ChainVerification {
     /// The intermediate CA of the CA file at which the chain ends. BoringSSL reports it as failed, since NIOSSL cannot
     /// set the flag that allows partial chains.
     private var intermediateAnchor: Certificate?
+    private var hasAnchorPassed = false
     private var passed: [Certificate] = []
     /// Whether the latest report has led to a successful check of the server's own certificate.
     private var isComplete = false
@@ -60,9 +62,13 @@ struct ChainVerification {
     /// Handles the report that a certificate has passed. The server's own comes last, and starts the added checks.
     mutating func pass(_ certificate: Certificate) throws(CertificateRefusal) {
         isComplete = false
-        // BoringSSL skips an intermediate CA at the top. An anchor that passes after its failure is therefore a root,
-        // which has failed because its trust settings do not allow servers.
-        if passed.isEmpty, certificate == intermediateAnchor { throw .untrusted }
+        if passed.isEmpty, certificate == intermediateAnchor {
+            // A root has failed for a reason, such as trust settings that do not allow servers.
+            guard !certificate.isRoot else { throw .untrusted }
+            guard !hasAnchorPassed else { throw .unexpectedReports }
+            hasAnchorPassed = true
+            return
+        }
         guard mayPassNext(certificate) else { throw .unexpectedReports }
         passed.append(certificate)
         guard certificate == server else { return }

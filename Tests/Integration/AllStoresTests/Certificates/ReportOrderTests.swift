@@ -33,6 +33,8 @@ import Testing
     private static let fromRoot: [Report] = [.pass(root), .pass(middle), .pass(lower), .pass(server)]
     /// BoringSSL reports an anchor that is no root as failed, and the client overrules that.
     private static let fromIntermediate: [Report] = [.fail(middle), .pass(lower), .pass(server)]
+    /// From swift-nio-ssl 2.38.1 on, that anchor also passes.
+    private static let withPassingAnchor: [Report] = [.fail(middle), .pass(middle), .pass(lower), .pass(server)]
 
     @Test func `Below a root of the CA file, missing, reordered or repeated reports refuse the server`() async throws {
         let accepted = try await Self.accepted(of: Self.sequences(of: Self.fromRoot), trusting: [Self.root])
@@ -40,8 +42,18 @@ import Testing
     }
 
     @Test func `Below an intermediate anchor, missing, reordered or repeated reports refuse the server`() async throws {
-        let accepted = try await Self.accepted(of: Self.sequences(of: Self.fromIntermediate), trusting: [Self.middle])
-        #expect(accepted == [Self.fromIntermediate])
+        let accepted = try await Self.accepted(of: Self.sequences(of: Self.withPassingAnchor), trusting: [Self.middle])
+        #expect(Set(accepted) == [Self.fromIntermediate, Self.withPassingAnchor])
+    }
+
+    @Test func `A root that has failed stays refused when it passes`() async throws {
+        let reports = [.fail(Self.root)] + Self.fromRoot
+        #expect(try await Self.refusals(of: [reports], trusting: [Self.root]) == [.untrusted])
+    }
+
+    @Test func `An intermediate anchor passes at most once`() async throws {
+        let reports = Self.withPassingAnchor.prefix(2) + Self.withPassingAnchor.dropFirst()
+        #expect(try await Self.refusals(of: [Array(reports)], trusting: [Self.middle]) == [.unexpectedReports])
     }
 
     /// The top of the chain cannot be checked: BoringSSL may skip it, and the system's CAs are not known. Every
