@@ -10,7 +10,7 @@ import SystemCLibrary
 /// Runs `kubectl` or a credential plugin, and collects its standard output. The program has no standard input, and
 /// shares this process's standard error.
 ///
-/// A program that exceeds the timeout or prints too much is killed with all its descendants. No error quotes the
+/// A program that exceeds the timeout or prints too much is killed, but not the programs that it has started. No error quotes the
 /// output, which may have secrets.
 ///
 /// The timeout is 30 s, whatever the caller's own wait is.
@@ -52,7 +52,7 @@ struct Subprocess: Sendable {
             }
         }
         if !hasEnded {
-            ProcessTree(root: child).killAll()
+            kill(child, SIGKILL)
             waitpid(child, nil, 0)
         }
         throw failure(
