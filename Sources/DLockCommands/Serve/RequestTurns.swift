@@ -70,13 +70,10 @@ final class RequestTurns: Sendable {
     private static let grace = Duration.milliseconds(500)
 
     private let service: LockService
-    private let runs: (any RunSending)?
     private let state = Mutex(State())
 
-    /// `store` must be the store of `service`.
-    init(_ service: LockService, store: any LockStore) {
+    init(_ service: LockService) {
         self.service = service
-        runs = store as? any RunSending
     }
 
     var isEmpty: Bool { state.withLock { $0.order.isEmpty && $0.admissions.isEmpty && $0.heldBack.isEmpty } }
@@ -87,7 +84,7 @@ final class RequestTurns: Sendable {
         guard request.isForOneLock else { return nil }
         var entry = RequestOrder.Entry(id: id, tryMode: request.timeout == .zero ? request.lockMode : nil)
         if entry.tryMode == nil, !request.goesNext, request.sequence.number == nil {
-            entry.joinsRun = runs?.sendsRuns(of: request.lockMode) ?? false
+            entry.joinsRun = service.facets?.sendsRuns(of: request.lockMode) ?? false
         }
         return add(entry, for: request.name)
     }

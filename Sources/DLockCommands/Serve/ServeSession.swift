@@ -52,7 +52,7 @@ final class ServeSession: Sendable {
         self.warn = warn
         self.send = send
         timers = Timers(clock: service.clock, executor: store.executor)
-        turns = RequestTurns(service, store: store)
+        turns = RequestTurns(service)
     }
 
     /// Handles one line of input. Only one thread at a time may call it. With a store that has an executor, it blocks

@@ -9,7 +9,7 @@ import DistributedLocks
 /// ```
 ///
 /// A request is sent once the store has answered the one before it. Then all requests that have waited meanwhile leave
-/// together, as a *run*, if the store takes that (`RunSending`). Later ones join the run while it is under way. A
+/// together, as a *run*, if the store takes that. Later ones join the run while it is under way. A
 /// request that has no other before it begins no run, so that a store can batch it with those for other names.
 ///
 /// A try (a request that does not wait for the lock) joins no run. It also waits for the owner's releases of the name,

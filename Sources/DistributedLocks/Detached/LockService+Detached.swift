@@ -66,7 +66,7 @@ extension LockService {
                 throw LockError.lost(lease.name, .ended)
             }
         }
-        await store.restartAware?.saveRemoval(of: .detachedLease(ttl: lease.ttl), beside: lease.name)
+        await facets?.saveRemoval(of: .detachedLease(ttl: lease.ttl), beside: lease.name)
     }
 
     /// The remaining time to live of a detached lease. Retries like ``renew(_:ttl:)``.

@@ -66,7 +66,7 @@ extension LockGroup {
     }
 
     /// The same for a group of one lock, which has no others that could be lost during its wait, or have to be released
-    /// after an error. Only such a request can be part of a run; see ``RunSending``.
+    /// after an error. Only such a request can be part of a run; see ``RequestTurn``.
     package func acquireOnlyLock(
         timeout: Duration?,
         turn: (any RequestTurn)? = nil,

@@ -43,8 +43,9 @@ final class LeaseKeeper: Sendable {
     let log: LeaseLog
     let outages: OutagePolicy
     private let claimReturn: ClaimReturn
-    private let promptStore: (any PromptReleasing)?
-    private let servers: (any ServerNaming)?
+    let facets: (any StoreFacets)?
+    /// The store, if it releases without a task.
+    private let promptStore: (any StoreFacets)?
     /// Releases and clean-ups, which closing and draining wait for.
     let releases: BackgroundTasks
     let renewals: BackgroundTasks
@@ -61,6 +62,7 @@ final class LeaseKeeper: Sendable {
 
     init(store: any LockStore, configuration: LockConfiguration) {
         self.store = store
+        facets = store.facets
         self.configuration = configuration
         capabilities = store.capabilities
         clock = store.clock
@@ -68,9 +70,9 @@ final class LeaseKeeper: Sendable {
         releases = BackgroundTasks(executor: store.executor)
         renewals = BackgroundTasks(executor: store.executor)
         interruption = Interruption(executor: configuration.taskExecutor)
-        usage = StoreUsage.of(store)
+        usage = StoreUsage.of(store, facets)
         log = LeaseLog(logger: configuration.logger, onFailingRenewal: configuration.onFailingRenewal)
-        outages = OutagePolicy(store: store, random: configuration.random)
+        outages = OutagePolicy(store: store, facets: facets, random: configuration.random)
         claimReturn = ClaimReturn(
             store: store,
             outages: outages,
@@ -78,8 +80,7 @@ final class LeaseKeeper: Sendable {
             log: log,
             tasks: releases
         )
-        promptStore = store as? any PromptReleasing
-        servers = store as? any ServerNaming
+        promptStore = facets?.releasesPromptly == true ? facets : nil
         metrics = LockMetrics(store: store.label, factory: configuration.metricsFactory)
         leases = Mutex(Leases(lastReturnEnd: store.clock.now))
         timers = TimerQueue(clock: store.clock, executor: store.executor, prefersTimerThread: true)
@@ -309,7 +310,7 @@ extension LeaseKeeper {
                 if change.effects.contains(.renew) { renewals.append(record) }
             }
         }
-        for batch in renewals.groups(by: { servers?.server(of: $0.name) ?? "" }) { renew(batch) }
+        for batch in renewals.groups(by: { facets?.server(of: $0.name) ?? "" }) { renew(batch) }
     }
 
     /// Sets the timers of the young leases.

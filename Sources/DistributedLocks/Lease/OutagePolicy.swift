@@ -31,28 +31,22 @@
 /// Closing the service ends all retries. While a body keeps the store open, those of releases and renewals continue.
 package struct OutagePolicy: Sendable {
     private let store: any LockStore
-    private let servers: (any Reconnecting)?
+    private let facets: (any StoreFacets)?
     private let random: RandomSource
 
-    init(store: any LockStore, random: RandomSource) {
+    init(store: any LockStore, facets: (any StoreFacets)?, random: RandomSource) {
         self.store = store
         self.random = random
-        servers = store as? any Reconnecting
+        self.facets = facets
     }
 
     // MARK: Limits
 
-    /// The ``Reconnecting/connectWait`` of a store without that facet.
-    package static let defaultConnectWait = Duration.seconds(30)
-
-    /// The ``Reconnecting/requestTimeout`` of a store without that facet.
-    package static let defaultRequestTimeout = Duration.seconds(5)
-
     /// How long a request that does not wait for a lock waits for the store's answer.
-    package var requestTimeout: Duration { servers?.requestTimeout ?? Self.defaultRequestTimeout }
+    package var requestTimeout: Duration { facets?.requestTimeout ?? DefaultStoreLimits.requestTimeout }
 
     /// The limit of a request about a lock that this process does not hold, so that it does not know the lease's end.
-    package var requestLimit: WaitLimit { limit(after: servers?.connectWait ?? Self.defaultConnectWait) }
+    package var requestLimit: WaitLimit { limit(after: facets?.connectWait ?? DefaultStoreLimits.connectWait) }
 
     /// The limit that is `time` from now.
     package func limit(after time: Duration) -> WaitLimit { .until(store.clock.now.advanced(by: time)) }
@@ -101,7 +95,7 @@ package struct OutagePolicy: Sendable {
     func isOutage(_ error: LockError) -> Bool {
         switch error {
         case .unreachable: error.cause != .evicting
-        case .storeFailed: servers?.isPartOfFailover(error) ?? false
+        case .storeFailed: facets?.isPartOfFailover(error) ?? false
         default: false
         }
     }
@@ -113,9 +107,9 @@ package struct OutagePolicy: Sendable {
 
     /// Waits for a connection to the server of a name, as an acquire with this limit does. Sends nothing.
     package func awaitConnection(for name: LockName, _ limit: WaitLimit) async throws {
-        guard let servers else { return }
-        guard limit == .none else { return try await servers.awaitConnection(for: name, waitLimit: limit) }
-        try await outlastingSlowLookup(name) { try await servers.awaitConnection(for: name, waitLimit: .none) }
+        guard let facets else { return }
+        guard limit == .none else { return try await facets.awaitConnection(for: name, waitLimit: limit) }
+        try await outlastingSlowLookup(name) { try await facets.awaitConnection(for: name, waitLimit: .none) }
     }
 
     /// Sends an idempotent request once, unless a slow DNS lookup keeps it from its server: that is no outage.
@@ -124,12 +118,12 @@ package struct OutagePolicy: Sendable {
     /// `connect-timeout`, the shorter one is its limit instead. The limits of releases do not grow, so the doctor
     /// reports such a store as unfit.
     func outlastingSlowLookup<Value>(_ name: LockName, _ request: () async throws -> Value) async throws -> Value {
-        guard let servers else { return try await request() }
+        guard let facets else { return try await request() }
         let start = store.clock.now
         do {
             return try await request()
         } catch let error as LockError where isOutage(error) {
-            guard let limit = servers.lookupLimit(ofRequestAt: start) else { throw error }
+            guard let limit = facets.lookupLimit(ofRequestAt: start) else { throw error }
             return try await retrying(name, .until(limit)) { _ in try await request() }
         }
     }

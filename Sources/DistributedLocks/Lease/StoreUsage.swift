@@ -17,6 +17,8 @@ final class StoreUsage: Sendable {
     /// Opens when the store has been closed.
     let end = Latch<Void>()
     private let store: any LockStore
+    /// Its key in `all`; `nil` if it is not shared.
+    private let key: ObjectIdentifier?
     private let references = Mutex<[LeaseKeeper.Reference]>([])
     private let hasBegunClosing = Atomic(false)
     /// Whether `close()` no longer waits for bodies, so that the last one has to close the store.
@@ -24,26 +26,28 @@ final class StoreUsage: Sendable {
 
     /// The usage that all services of a store share. Only the stores of this package are known to close for good; on
     /// any other store each service stands alone.
-    static func of(_ store: any LockStore) -> StoreUsage {
-        guard let object = store as? any Interruptible else { return StoreUsage(store) }
+    static func of(_ store: any LockStore, _ facets: (any StoreFacets)?) -> StoreUsage {
+        guard let facets, facets.isInterruptible else { return StoreUsage(store, key: nil) }
+        let key = ObjectIdentifier(facets)
         return all.withLock { all in
-            if let usage = all[ObjectIdentifier(object)]?.usage { return usage }
-            let usage = StoreUsage(store)
-            all[ObjectIdentifier(object)] = Entry(usage: usage)
+            if let usage = all[key]?.usage { return usage }
+            let usage = StoreUsage(store, key: key)
+            all[key] = Entry(usage: usage)
             return usage
         }
     }
 
-    private init(_ store: any LockStore) {
+    private init(_ store: any LockStore, key: ObjectIdentifier?) {
         self.store = store
+        self.key = key
     }
 
     deinit {
-        guard let object = store as? any Interruptible else { return }
+        guard let key else { return }
         // A new service may have replaced the entry. Its usage is released outside the lock.
         let successor = Self.all.withLock { all -> StoreUsage? in
-            if let successor = all[ObjectIdentifier(object)]?.usage { return successor }
-            all[ObjectIdentifier(object)] = nil
+            if let successor = all[key]?.usage { return successor }
+            all[key] = nil
             return nil
         }
         withExtendedLifetime(successor) {}

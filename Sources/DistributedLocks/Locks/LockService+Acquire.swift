@@ -5,7 +5,7 @@ extension LockService {
     ///   - lock: The lock.
     ///   - waitLimit: How long to wait for it.
     ///   - onQueued: Called when the request has to wait.
-    ///   - turn: The request's place in a run; see ``RunSending``.
+    ///   - turn: The request's place in a run; see ``RequestTurn``.
     ///   - isHandedOut: Whether a user gets the lease now; if not, ``Lease/handOut()`` has to be called before that.
     /// - Returns: The lease.
     /// - Throws: The errors of ``DistributedLock/acquire(timeout:onQueued:)``.

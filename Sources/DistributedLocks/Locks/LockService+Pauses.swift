@@ -1,4 +1,4 @@
-// What the core does about a server that may lose data; see `RestartAware`.
+// What the core does about a server that may lose data; see `StoreFacets.canLoseData`.
 
 extension LockService {
     /// How often a request that is in no queue checks whether a pause has ended.
@@ -20,7 +20,7 @@ extension LockService {
     func awaitEndOfPause(of names: [LockName], sleep: (Duration) async throws -> Void) async throws {
         var hasSlept = false
         for name in names {
-            while let pause = try? await store.restartAware?.pause(of: name), !pause.isEndless {
+            while let pause = try? await facets?.pause(of: name), !pause.isEndless {
                 try await sleep(min(pause.remaining, Self.pausePollInterval))
                 hasSlept = true
             }
@@ -33,7 +33,7 @@ extension LockService {
     ///
     /// A snapshot can bring back a lease that has ended. The holder that followed it may work until the pause ends.
     func awaitEndOfPause(under attached: LeaseGroup) async throws {
-        guard capabilities.restartGrace != nil, let store = store.restartAware else { return }
+        guard capabilities.restartGrace != nil, let store = facets else { return }
         let names = attached.leases.map(\.name)
         try await attached.whileHeld { [outages, clock] in
             for name in names {
@@ -51,7 +51,7 @@ extension LockService {
 
     /// Throws if the store could not keep a write that follows the work under a lease.
     func checkDurability(of write: DurableWrite, under lease: Lease) async throws {
-        guard let store = store.restartAware else { return }
+        guard let store = facets, store.canLoseData else { return }
         try await outages.retrying(lease.name, .until(outages.deadline(under: lease.record))) { _ in
             try await store.checkDurability(of: write, beside: lease.name)
         }

@@ -34,14 +34,16 @@ public final class LockService: Sendable {
         self.configuration = configuration
         spans = LockSpans(store: store.label, tracer: configuration.tracer)
         hasAllModes = store.capabilities.modes.isSuperset(of: LockMode.Kind.allCases)
-        isStoreInterruptible = store is any Interruptible
         keeper = LeaseKeeper(store: store, configuration: configuration)
+        isStoreInterruptible = keeper.facets?.isInterruptible ?? false
     }
 
     /// How many releases are under way in the background.
     package var pendingReleases: Int { keeper.releases.count }
 
     package var capabilities: StoreCapabilities { store.capabilities }
+
+    package var facets: (any StoreFacets)? { keeper.facets }
 
     /// Whether the store reports waiters to holders; see ``Lease/onContention(_:)``.
     public var signalsContention: Bool { store.capabilities.signalsContention }

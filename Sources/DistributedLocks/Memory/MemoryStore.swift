@@ -5,7 +5,7 @@ import Synchronization
 /// First come, first served, in every mode. Claims last until they are released. With
 /// ``StoreCapabilities/Lifetime/expiring(_:)`` they expire like those of a server, so that tests under a manual clock
 /// need no server.
-public final class MemoryStore: LockStore, Interruptible, PromptReleasing {
+public final class MemoryStore: LockStore, StoreFacets {
     struct Tag: Hashable, Sendable {
         let ttl: Duration
         /// When the request arrived, by the store's clock, and, if known, by the wall clock of the requesting process.
@@ -234,4 +234,9 @@ public final class MemoryStore: LockStore, Interruptible, PromptReleasing {
         observers.raiseAll()
         claims.announce(.closed) { $0.open(.closed(label)) }
     }
+}
+
+extension MemoryStore {
+    package var isInterruptible: Bool { true }
+    package var releasesPromptly: Bool { true }
 }

@@ -101,7 +101,7 @@ struct SideNote: Sendable {
 
     private func undo(to former: [UInt8], under claim: LockClaim) async -> Bool {
         guard (try? await store.writeNote(former, under: claim, keptFor: Self.lifetime)) == true else { return false }
-        await store.restartAware?.saveRemoval(of: .note, beside: name)
+        await service.facets?.saveRemoval(of: .note, beside: name)
         return true
     }
 

@@ -60,7 +60,7 @@ extension DistributedLock {
                 throw LockError.lost(lease.name, lease.state.lossReason ?? .removed)
             }
         }
-        await store.restartAware?.saveRemoval(of: .note, beside: name)
+        await service.facets?.saveRemoval(of: .note, beside: name)
     }
 }
 

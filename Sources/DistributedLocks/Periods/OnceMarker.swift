@@ -118,7 +118,7 @@ package struct OnceMarker: Sendable {
         guard guarantee == .atMostOnce, due.isMarked else { return }
         let answer = await writeInAnyCase(due.noteBefore.bytes, keptFor: OnceSchedule.namedSlotLifetime, lease)
         guard try answer.get() != nil else { throw noAnswer }
-        await store.restartAware?.saveRemoval(of: .note, beside: lock.name)
+        await lock.service.facets?.saveRemoval(of: .note, beside: lock.name)
     }
 
     /// Records how the work has ended, also in a cancelled task. Work that runs at least once marks its slot now, if it

@@ -115,7 +115,7 @@ extension PoolLocks {
         }
         guard (error as? LockError)?.isConflict == true else { return error }
         // A request that has tried no lock has not met a pause. The holders that it saw may be those of a snapshot.
-        if let pause = try? await service.store.restartAware?.pause(of: name) {
+        if let pause = try? await service.facets?.pause(of: name) {
             return pause.error(store: service.store.label)
         }
         let (waited, deadlock) = (start.duration(to: service.clock.now), watch?.found)

@@ -13,7 +13,7 @@ extension PoolRequest {
     func takeFromRoom(behind ahead: Int) async throws -> LeaseGroup? {
         // Without a server a turn is quick. And after an outage, earlier waiters may not be back yet.
         guard service.isRemote, place.pauseEnd == nil, standIn == nil else { return nil }
-        guard service.store.restartAware?.hasReconnected(within: OutagePause.length) != true else { return nil }
+        guard service.facets?.hasReconnected(within: OutagePause.length) != true else { return nil }
         guard ahead + count <= pool.list.count, pool.publishesList(count: count) else { return nil }
         guard remainingLimit != .none else { return nil }
         let views = service.poolReads.viewsOfWaiters

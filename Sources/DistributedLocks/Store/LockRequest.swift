@@ -15,7 +15,7 @@ public struct LockRequest: Sendable {
     /// Whether the work under the lock begins some time after the grant, as that of a command does. A store may take a
     /// moment longer then to make sure of the grant.
     package var beginsLater = false
-    /// Raised when the service closes, and keeps the store open for its bodies; see ``Interruptible``.
+    /// Raised when the service closes, and keeps the store open for its bodies; see ``StoreFacets/isInterruptible``.
     package var interruption: Interruption
     /// The place that it shares with earlier and later requests.
     package var place: KeptPlace?
@@ -23,7 +23,7 @@ public struct LockRequest: Sendable {
     var isAttached = false
     /// Whether it also stays in the store when its lease ends in this process.
     var isBorrowed = false
-    /// Its place in a run, if it is part of one; see ``RunSending``.
+    /// Its place in a run, if it is part of one; see ``RequestTurn``.
     package var turn: (any RequestTurn)?
 
     /// Makes a request.

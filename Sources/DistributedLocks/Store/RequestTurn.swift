@@ -1,11 +1,4 @@
-/// The facet of a store that takes a *run*: several requests for one name, each sent without the answer to the one
-/// before it. Its server queues the requests of one connection in the order of their arrival.
-package protocol RunSending: LockStore {
-    /// Whether it honours ``LockRequest/turn`` for requests of this mode that may wait, and do not go next.
-    func sendsRuns(of mode: LockMode) -> Bool
-}
-
-/// The place of a request in a run. It keeps the order when tasks resume in another one, or requests are retried.
+/// The place of a request in a run; see ``StoreFacets/sendsRuns(of:)``. It keeps the order when tasks resume in another one, or requests are retried.
 ///
 /// All requests of a run have to be made on the store's executor.
 package protocol RequestTurn: AnyObject, Sendable {

@@ -1,14 +1,15 @@
 package import DistributedLocks
 import Synchronization
 
-// A conformance cannot depend on the wrapped store. If that store lacks a facet, each one does what the core does
-// without the facet.
+// If the wrapped store has no facets, each one does what the core does without them.
 
-extension FaultyStore: PromptReleasing {
+extension FaultyStore: StoreFacets {
+    package var releasesPromptly: Bool { true }
+
     /// Declines a release that has a fault, since delays need a task. ``release(_:)`` continues it with that fault, so
     /// each attempt counts once.
     package func release(_ claim: LockClaim, reportingTo report: @escaping @Sendable (PromptRelease) -> Void) {
-        guard let base = base as? any PromptReleasing else { return report(.declined) }
+        guard let base = base.facets, base.releasesPromptly else { return report(.declined) }
         let (fault, isCutOff) = state.withLock { ($0.fault(for: .release, on: claim.name), $0.isCutOff) }
         guard fault == nil, !isCutOff else { return decline(claim, with: fault, report) }
         base.release(claim) { [self] attempt in
@@ -27,50 +28,37 @@ extension FaultyStore: PromptReleasing {
         state.withLock { _ = $0.declinedReleases.updateValue(fault, forKey: claim.owner) }
         report(.declined)
     }
-}
 
-extension FaultyStore: NoteReading {
     package func noteBytes(of name: LockName) async throws -> [UInt8] {
-        guard let base = base as? any NoteReading else { return try await note(of: name).bytes }
-        return try await call(.note, on: name) { try await base.noteBytes(of: name) }
+        try await call(.note, on: name) { try await base.peekNote(of: name) }
     }
-}
 
-extension FaultyStore: Reconnecting {
-    private var servers: (any Reconnecting)? { base as? any Reconnecting }
-
-    package var connectWait: Duration { servers?.connectWait ?? OutagePolicy.defaultConnectWait }
-    package var requestTimeout: Duration { servers?.requestTimeout ?? OutagePolicy.defaultRequestTimeout }
+    package var connectWait: Duration { base.facets?.connectWait ?? DefaultStoreLimits.connectWait }
+    package var requestTimeout: Duration { base.facets?.requestTimeout ?? DefaultStoreLimits.requestTimeout }
 
     /// Sends nothing, so no fault applies; the request that follows gets it.
     package func awaitConnection(for name: LockName, waitLimit: WaitLimit) async throws {
-        try await servers?.awaitConnection(for: name, waitLimit: waitLimit)
+        try await base.facets?.awaitConnection(for: name, waitLimit: waitLimit)
     }
 
     package func lookupLimit(ofRequestAt start: LeaseClock.Instant) -> LeaseClock.Instant? {
-        servers?.lookupLimit(ofRequestAt: start)
+        base.facets?.lookupLimit(ofRequestAt: start)
     }
 
-    package func isPartOfFailover(_ failure: LockError) -> Bool { servers?.isPartOfFailover(failure) ?? false }
-}
+    package func isPartOfFailover(_ failure: LockError) -> Bool { base.facets?.isPartOfFailover(failure) ?? false }
 
-extension FaultyStore: ServerNaming {
-    package func server(of name: LockName) -> String? { (base as? any ServerNaming)?.server(of: name) }
-}
+    package func server(of name: LockName) -> String? { base.facets?.server(of: name) }
 
-extension FaultyStore: WaiterRemoving {
     package func removeWaiter(_ claim: LockClaim) async throws {
         try await call(.forceRelease) { try await base.forceWithdrawal(of: claim) }
     }
-}
 
-extension FaultyStore: RestartAware {
-    private var restarting: (any RestartAware)? { base as? any RestartAware }
+    package var canLoseData: Bool { true }
 
-    package func pause(of name: LockName) async throws -> GrantPause? { try await restarting?.pause(of: name) }
+    package func pause(of name: LockName) async throws -> GrantPause? { try await base.facets?.pause(of: name) }
 
     package func checkDurability(of write: DurableWrite, beside name: LockName) async throws {
-        try await restarting?.checkDurability(of: write, beside: name)
+        try await base.facets?.checkDurability(of: write, beside: name)
     }
 
     package func writeDurableNote(_ bytes: [UInt8], under claim: LockClaim, keptFor time: Duration) async throws -> Bool
@@ -79,8 +67,8 @@ extension FaultyStore: RestartAware {
     }
 
     package func saveRemoval(of write: DurableWrite, beside name: LockName) async {
-        await restarting?.saveRemoval(of: write, beside: name)
+        await base.facets?.saveRemoval(of: write, beside: name)
     }
 
-    package func hasReconnected(within time: Duration) -> Bool { restarting?.hasReconnected(within: time) ?? false }
+    package func hasReconnected(within time: Duration) -> Bool { base.facets?.hasReconnected(within: time) ?? false }
 }

@@ -6,7 +6,9 @@ package import NetworkSupport
 //
 // Only the writer retries. If one of its writes may have been stored without a reply, the claim is marked as stored, so
 // that a failed acquire still removes it.
-extension KubernetesStore: Interruptible {
+extension KubernetesStore: StoreFacets {
+    package var isInterruptible: Bool { true }
+
     /// Acquires the claim, or waits in the queue for it; see `LockStore.acquire`.
     public func acquire(_ request: LockRequest) async throws -> Acquisition {
         await awaitCredentials()

@@ -73,7 +73,9 @@ extension KubernetesStore {
     }
 }
 
-extension KubernetesStore: ChangeWatching {
+extension KubernetesStore {
+    package var watchesChanges: Bool { true }
+
     /// Calls `onChange` when the watch has begun, and for each change of the holders or waiters.
     package func watch(_ name: LockName?, onChange: @escaping @Sendable () -> Void) async throws {
         let seen = Mutex<[LockName: (holders: [RecordEntry], waiters: [OwnerID])]>([:])

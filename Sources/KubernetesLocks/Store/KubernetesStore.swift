@@ -151,7 +151,7 @@ public final class KubernetesStore: LockStore {
     }
 }
 
-extension KubernetesStore: Reconnecting {
+extension KubernetesStore {
     package var connectWait: Duration { api.cluster.configuration.connectWait }
     package var requestTimeout: Duration { api.cluster.configuration.requestTimeout }
 

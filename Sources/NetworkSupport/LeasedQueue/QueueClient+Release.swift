@@ -56,7 +56,7 @@ extension QueueClient {
         return record
     }
 
-    /// Begins the release of a held lock that no other claim has wanted; see `PromptReleasing`.
+    /// Begins the release of a held lock that no other claim has wanted; see `StoreFacets.releasesPromptly`.
     ///
     /// - Returns: The record, for which the store sends the release and then calls ``endPromptRelease(of:_:)``. For any
     ///   other claim the result is `nil`, and `report` has been called with `declined`.

@@ -1,7 +1,7 @@
 package import DistributedLocks
 
 /// The configuration of a server that can return from a crash, a failover or a restore with older data; see
-/// `RestartAware`. Redis and PostgreSQL have the same two options for that.
+/// `StoreFacets.canLoseData`. Redis and PostgreSQL have the same two options for that.
 package protocol DataLossConfiguration: ServerConfiguration {
     /// The pause after the server may have lost locks; `nil` for none.
     var restartGrace: Duration? { get set }

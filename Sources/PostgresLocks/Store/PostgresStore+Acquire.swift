@@ -8,7 +8,9 @@ import Synchronization
 // A waiter is registered while its answer is read, before any later message, so that no message about a grant is
 // missed. A lease counts from the time before its request was sent, so a slow reply never makes it longer.
 
-extension PostgresStore: Interruptible {
+extension PostgresStore: StoreFacets {
+    package var isInterruptible: Bool { true }
+
     /// Acquires the claim, or waits in the queue for it; see `LockStore.acquire`.
     public func acquire(_ request: LockRequest) async throws -> Acquisition {
         try Task.checkCancellation()
@@ -17,7 +19,7 @@ extension PostgresStore: Interruptible {
     }
 }
 
-extension PostgresStore: RunSending {
+extension PostgresStore {
     package func sendsRuns(of mode: LockMode) -> Bool { true }
 }
 

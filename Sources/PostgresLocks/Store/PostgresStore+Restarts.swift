@@ -1,7 +1,11 @@
 package import DistributedLocks
 import NetworkSupport
 
-extension PostgresStore: RestartAware {
+extension PostgresStore {
+    /// It needs no check of durability: the server has a disk, and a standby that is behind may catch up. Nor does it
+    /// save removals: they are in the log, like the writes before them.
+    package var canLoseData: Bool { true }
+
     /// A reply of this age still tells whether the server pauses.
     private static let markLifetime = Duration.seconds(1)
 
@@ -15,14 +19,9 @@ extension PostgresStore: RestartAware {
 
     package func hasReconnected(within time: Duration) -> Bool { client.restarts.hasReconnected(within: time) }
 
-    /// Does nothing: the server has a disk, and a standby that is behind may catch up.
-    package func checkDurability(of write: DurableWrite, beside name: LockName) {}
-
     package func writeDurableNote(_ bytes: [UInt8], under claim: LockClaim, keptFor time: Duration) async throws -> Bool
     {
         try await writeNote(bytes, under: claim, keptFor: time, awaitsStandbys: client.configuration.mustKeep(.note))
     }
 
-    /// Does nothing: a removal is in the log, like the write before it.
-    package func saveRemoval(of write: DurableWrite, beside name: LockName) {}
 }

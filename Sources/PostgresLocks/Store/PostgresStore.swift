@@ -165,7 +165,7 @@ private final class Receiver: Sendable {
     let reference = Mutex(Reference())
 }
 
-extension PostgresStore: Reconnecting {
+extension PostgresStore {
     package var connectWait: Duration { client.configuration.connectWait }
     package var requestTimeout: Duration { client.configuration.requestTimeout }
 

@@ -1,7 +1,9 @@
 public import DistributedLocks
 package import NetworkSupport
 
-extension RedisStore: Interruptible {
+extension RedisStore: StoreFacets {
+    package var isInterruptible: Bool { true }
+
     /// Acquires the claim, or waits in the queue for it; see `LockStore.acquire`.
     public func acquire(_ request: LockRequest) async throws -> Acquisition {
         try Task.checkCancellation()
@@ -17,7 +19,7 @@ extension RedisStore: Interruptible {
     }
 }
 
-extension RedisStore: RunSending {
+extension RedisStore {
     package func sendsRuns(of mode: LockMode) -> Bool { true }
 }
 

@@ -1,7 +1,7 @@
 package import DistributedLocks
 import NetworkSupport
 
-extension RedisStore: Reconnecting {
+extension RedisStore {
     package var connectWait: Duration { configuration.connectWait }
     package var requestTimeout: Duration { configuration.requestTimeout }
 

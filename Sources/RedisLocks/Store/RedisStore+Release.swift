@@ -106,7 +106,9 @@ extension ScriptCalls {
     }
 }
 
-extension RedisStore: PromptReleasing {
+extension RedisStore {
+    package var releasesPromptly: Bool { true }
+
     package func release(_ claim: LockClaim, reportingTo report: @escaping @Sendable (PromptRelease) -> Void) {
         guard let record = queue.beginPromptRelease(of: claim.owner, on: self, reportingTo: report) else { return }
         calls.start(FreeRequest(record: record, store: self))

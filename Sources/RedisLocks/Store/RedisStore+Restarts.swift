@@ -1,7 +1,9 @@
 package import DistributedLocks
 import NetworkSupport
 
-extension RedisStore: RestartAware {
+extension RedisStore {
+    package var canLoseData: Bool { true }
+
     package func pause(of name: LockName) async throws -> GrantPause? {
         let slot = try keys(of: name).slot
         let restartGuard = try await translatingErrors(in: slot) {

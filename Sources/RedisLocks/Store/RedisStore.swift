@@ -142,7 +142,7 @@ public final class RedisStore: LockStore {
     }
 }
 
-extension RedisStore: ServerNaming {
+extension RedisStore {
     package func server(of name: LockName) -> String? {
         calls.router.target(for: slot(of: name))?.node?.description
     }

@@ -1,7 +1,9 @@
 public import DistributedLocks
 import NetworkSupport
 
-extension ZooKeeperStore: Interruptible {
+extension ZooKeeperStore: StoreFacets {
+    package var isInterruptible: Bool { true }
+
     /// Acquires the claim, or waits in the queue for it; see `LockStore.acquire`.
     public func acquire(_ request: LockRequest) async throws -> Acquisition {
         try Task.checkCancellation()
@@ -67,7 +69,7 @@ extension ZooKeeperStore: Interruptible {
     }
 }
 
-extension ZooKeeperStore: RunSending {
+extension ZooKeeperStore {
     /// The claims of a semaphore pass its queue one at a time anyway.
     package func sendsRuns(of mode: LockMode) -> Bool { mode == .exclusive || mode == .shared }
 }

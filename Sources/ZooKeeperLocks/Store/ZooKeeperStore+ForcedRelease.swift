@@ -77,7 +77,7 @@ extension ZooKeeperStore {
     }
 }
 
-extension ZooKeeperStore: WaiterRemoving {
+extension ZooKeeperStore {
     package func removeWaiter(_ claim: LockClaim) async throws {
         let place = try nodes(of: claim.name)
         try await translatingErrors {

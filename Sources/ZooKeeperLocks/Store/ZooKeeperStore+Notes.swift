@@ -104,7 +104,7 @@ extension ZooKeeperStore {
     }
 }
 
-extension ZooKeeperStore: NoteReading {
+extension ZooKeeperStore {
     /// The note beside `name`, as the server knows it, which may lag behind the leader for a moment.
     package func noteBytes(of name: LockName) async throws -> [UInt8] {
         let path = try paths.notePath(of: name)

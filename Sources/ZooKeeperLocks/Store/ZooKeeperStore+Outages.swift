@@ -1,7 +1,7 @@
 package import DistributedLocks
 import NetworkSupport
 
-extension ZooKeeperStore: Reconnecting {
+extension ZooKeeperStore {
     package var connectWait: Duration { configuration.connectWait }
     package var requestTimeout: Duration { configuration.requestTimeout }
 

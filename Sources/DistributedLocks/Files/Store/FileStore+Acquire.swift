@@ -1,4 +1,6 @@
-extension FileStore: Interruptible {
+extension FileStore: StoreFacets {
+    package var isInterruptible: Bool { true }
+
     /// How long a waiter tries to queue again after its directory was removed.
     private static let returnTimeout = Duration.seconds(10)
 

@@ -72,12 +72,10 @@ extension FileStore {
 }
 
 /// A reboot ends all holders, so no pause is needed. But it empties some default directories.
-extension FileStore: RestartAware {
-    package func pause(of name: LockName) -> GrantPause? { nil }
+extension FileStore {
+    package var canLoseData: Bool { true }
 
-    package func hasReconnected(within time: Duration) -> Bool { false }
-
-    package func checkDurability(of write: DurableWrite, beside name: LockName) throws {
+    package func checkDurability(of write: DurableWrite, beside name: LockName) async throws {
         if write == .note { _ = try lastingDirectory() }
     }
 
@@ -85,6 +83,4 @@ extension FileStore: RestartAware {
     {
         try await writeNote(bytes, under: claim, mustLast: true)
     }
-
-    package func saveRemoval(of write: DurableWrite, beside name: LockName) {}
 }

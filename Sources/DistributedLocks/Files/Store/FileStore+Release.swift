@@ -80,7 +80,7 @@ extension FileStore {
     }
 }
 
-extension FileStore: WaiterRemoving {
+extension FileStore {
     package func removeWaiter(_ claim: LockClaim) async throws {
         let session = try session()
         _ = try await section(.limited(.seconds(1), stopped(claim.name, session))) { () throws(LockError) in

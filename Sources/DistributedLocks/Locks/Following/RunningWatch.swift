@@ -29,7 +29,7 @@ final class RunningWatch: Sendable {
             }
         }
 
-        func run(on store: any ChangeWatching) async {
+        func run(on store: any StoreFacets) async {
             await withTaskGroup(of: Void.self) { group in
                 for name in names {
                     group.addTask { try? await store.watch(name) { self.changed(name) } }
@@ -52,7 +52,7 @@ final class RunningWatch: Sendable {
     private let events: Events
     private let task: Task<Void, Never>
 
-    init(_ name: LockName?, on store: any ChangeWatching, executor: (any TaskExecutor)?) {
+    init(_ name: LockName?, on store: any StoreFacets, executor: (any TaskExecutor)?) {
         let events = Events(name)
         self.name = name
         self.events = events

@@ -110,12 +110,12 @@ extension StatusFollower {
         guard let last, last.signal != nil || last.time.duration(to: clock.now) < Self.watchInterval else {
             return .polling
         }
-        if let store = service.store as? any ChangeWatching { return .watch(watch(subject.name, on: store)) }
+        if let store = service.facets, store.watchesChanges { return .watch(watch(subject.name, on: store)) }
         guard case .holders = subject, signals else { return .polling }
         return state.withLock { $0.isSignalRefused } ? .polling : .signal
     }
 
-    private func watch(_ name: LockName?, on store: any ChangeWatching) -> RunningWatch {
+    private func watch(_ name: LockName?, on store: any StoreFacets) -> RunningWatch {
         state.withLock { state in
             if let watch = state.watch, watch.name == name {
                 let isRecent = watch.start.duration(to: clock.now) < Self.watchInterval

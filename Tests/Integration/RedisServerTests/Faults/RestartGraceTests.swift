@@ -188,7 +188,7 @@ import Testing
                 let now = try await server.time() / 1_000 + 3_600_000
                 try await server.must("SET", TestRedisServer.mark, "\(now)" + mark.drop(while: \.isNumber))
                 return try await closing(try client(url, grace: nil)) {
-                    try await $0.store.restartAware?.pause(of: LockName("job"))?.remaining
+                    try await $0.facets?.pause(of: LockName("job"))?.remaining
                 }
             }
             try await closing(try client(server.url, grace: nil)) { client in
@@ -291,7 +291,7 @@ import Testing
             func isPaused(withClockAhead seconds: Int) async throws -> Bool {
                 try clock.set(ahead: .seconds(seconds))
                 return try await closing(try client(server.url, grace: "1h")) {
-                    try await $0.store.restartAware?.pause(of: LockName("job")) != nil
+                    try await $0.facets?.pause(of: LockName("job")) != nil
                 }
             }
             let isPausedAtFirst = try await isPaused(withClockAhead: 86_400)

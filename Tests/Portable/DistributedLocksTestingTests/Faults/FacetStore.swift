@@ -2,7 +2,8 @@ import DistributedLocks
 import Synchronization
 
 /// A store with every facet, which records the calls that show which path the core has taken.
-final class FacetStore: PromptReleasing, NoteReading, Reconnecting, ServerNaming {
+final class FacetStore: StoreFacets {
+    let releasesPromptly = true
     let base: MemoryStore
     private let declines: Bool
     private let recorded = Mutex<[String]>([])

@@ -2,7 +2,7 @@ import DistributedLocks
 import DistributedLocksTesting
 import Testing
 
-/// A facet is an optional internal protocol of a store, for which the library takes a special path: a release without a
+/// A facet is an optional internal ability of a store, for which the library takes a special path: a release without a
 /// task, a read without a write, renewals by server, or a wait for the connection. `FaultyStore`, which injects faults,
 /// must keep the facets of the store that it wraps, or fault tests would miss those paths.
 ///

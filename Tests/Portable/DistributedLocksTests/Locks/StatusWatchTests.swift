@@ -5,7 +5,9 @@ import Testing
 @testable import DistributedLocks
 
 /// A memory store whose watches (subscriptions to changes) fire only when the test says so. It counts its listings.
-private final class WatchedStore: ChangeWatching {
+private final class WatchedStore: StoreFacets {
+    let watchesChanges = true
+
     private struct State {
         var watches: [Int: @Sendable () -> Void] = [:]
         var started = 0

@@ -4,7 +4,9 @@ import Synchronization
 @testable import ZooKeeperLocks
 
 /// A store with a flaw, between the real one and the service.
-final class FlawedStore: Interruptible {
+final class FlawedStore: StoreFacets {
+    let isInterruptible = true
+
     private let store: ZooKeeperStore
     private let flaw: ZooKeeperFlaw
     private let lastTokens = Mutex<[LockName: FencingToken]>([:])
