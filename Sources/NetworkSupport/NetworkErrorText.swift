@@ -13,7 +13,7 @@ struct NetworkErrorText: Sendable {
     func describe(_ error: any Error) -> String {
         switch error {
         case let error as IOError:
-            return "\(String(cString: strerror(error.errnoCode))) \(LockError.Cause.system(errno: error.errnoCode))"
+            return "\(PlatformErrno(code: error.errnoCode).text) \(LockError.Cause.system(errno: error.errnoCode))"
         case ChannelError.connectTimeout(let amount): return "no answer within \(amount.nanoseconds / 1_000_000) ms"
         // Only after a handshake that has succeeded.
         case NIOSSLError.uncleanShutdown: return "the server closed the connection"

@@ -1,3 +1,4 @@
+import DistributedLocks
 import SystemCLibrary
 
 /// Why a command could not be started.
@@ -32,9 +33,7 @@ enum ChildLaunchError: Error, Sendable, Hashable {
 }
 
 extension ChildLaunchError: CustomStringConvertible {
-    private static func text(of errno: Int32) -> String {
-        strerror(errno).map { String(cString: $0) } ?? "error \(errno)"
-    }
+    private static func text(of errno: Int32) -> String { PlatformErrno(code: errno).text }
 
     var description: String {
         switch self {

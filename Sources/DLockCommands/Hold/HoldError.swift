@@ -1,3 +1,4 @@
+import DistributedLocks
 import SystemCLibrary
 
 /// Why `dlock hold` or `dlock release --fd` has failed, apart from the store.
@@ -55,7 +56,7 @@ enum HoldError: ExitingError {
             """
         case .unlockableFile(let number, let errno):
             """
-            cannot lock a byte of the file of descriptor \(number): \(String(cString: strerror(errno))); use a local \
+            cannot lock a byte of the file of descriptor \(number): \(PlatformErrno(code: errno).text); use a local \
             file that you may write and that no program locks with fcntl, or use 'dlock run'
             """
         case .inUse(let number):
@@ -68,7 +69,7 @@ enum HoldError: ExitingError {
             'dlock run', or as PID 1 a subshell: ( dlock hold --fd 9 NAME || exit; ...; exit ) 9>>FILE || exit
             """
         case .outputFailed(let errno):
-            "cannot write to standard output: \(String(cString: strerror(errno)))"
+            "cannot write to standard output: \(PlatformErrno(code: errno).text)"
         case .lost(let number):
             "the lock of descriptor \(number) was lost before this release"
         }

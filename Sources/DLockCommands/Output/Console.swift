@@ -60,7 +60,7 @@ enum Console {
     /// - Parameter error: An `errno` value.
     static func endWithoutOutput(_ error: Int32) -> Never {
         if error == EPIPE { SignalSource.reraise(SIGPIPE) }
-        Console.error("cannot write to standard output: \(String(cString: strerror(error)))")
+        Console.error("cannot write to standard output: \(PlatformErrno(code: error).text)")
         exit(DLockExit.outputFailed)
     }
 

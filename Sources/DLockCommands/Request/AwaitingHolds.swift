@@ -72,6 +72,6 @@ struct AwaitingHolds {
     }
 
     private static func read(_ file: String, of process: pid_t) -> String {
-        SmallFile.systemText("/proc/\(process)/\(file)")
+        Descriptor.text(of: "/proc/\(process)/\(file)")
     }
 }

@@ -29,9 +29,9 @@ struct ServeOwner: Sendable {
     var endsContainer: Bool {
         guard let processID else { return false }
         if processID == 1 { return true }
-        let status = SmallFile.systemText("/proc/\(processID)/status").split(separator: "\n")
+        let status = Descriptor.text(of: "/proc/\(processID)/status").split(separator: "\n")
         // systemd outlives its services.
-        return status.contains("PPid:\t1") && SmallFile.systemText("/proc/1/comm") != "systemd\n"
+        return status.contains("PPid:\t1") && Descriptor.text(of: "/proc/1/comm") != "systemd\n"
     }
 
     /// The name of the owner's script or program, as the default label of its locks; empty if it is unknown.
@@ -93,7 +93,7 @@ struct ServeOwner: Sendable {
             var heir = dlock_heir()
             let error = dlock_owner_guard(process, lock, pipe, &heir)
             guard error == 0 else {
-                let reason = "cannot start the guard: \(String(cString: strerror(error)))"
+                let reason = "cannot start the guard: \(PlatformErrno(code: error).text)"
                 throw .storeFailed(store: label, reason: reason + "; check the limits of processes and open files")
             }
             return { [heir] in withUnsafePointer(to: heir) { dlock_heir_dismiss($0) } }

@@ -22,16 +22,12 @@ struct ZoneDatabase: Sendable {
         let advice = "name a zone of the IANA database, such as Europe/Berlin, or UTC"
         guard Self.isName(zone) else { throw .invalid("\(quoted) is not a time zone; \(advice)") }
         let path = "\(directory)/\(zone)"
-        var bytes = [UInt8](repeating: 0, count: Self.longestFile)
-        let descriptor = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK)
-        let count = descriptor < 0 ? -1 : read(descriptor, &bytes, Self.longestFile)
-        let error = errno
-        if descriptor >= 0 { close(descriptor) }
-        guard count >= 0 else {
-            guard [ENOENT, ENOTDIR, EISDIR].contains(error) else {
-                throw .invalid(
-                    "cannot read the time zone \(quoted) in \(directory): \(String(cString: strerror(error)))"
-                )
+        let bytes: [UInt8]
+        do {
+            bytes = try Descriptor.openForReading(path).contents(atMost: Self.longestFile)
+        } catch {
+            guard [ENOENT, ENOTDIR, EISDIR].contains(error.code) else {
+                throw .invalid("cannot read the time zone \(quoted) in \(directory): \(error.text)")
             }
             guard access("\(directory)/UTC", F_OK) == 0 else {
                 let remedy = "install the system's package tzdata"
@@ -41,7 +37,7 @@ struct ZoneDatabase: Sendable {
             let former = "A former name, such as Asia/Calcutta for Asia/Kolkata, may need the package tzdata-legacy"
             throw .invalid("unknown time zone \(quoted); \(advice). \(former)")
         }
-        guard let rules = ZoneRules(tzif: Array(bytes.prefix(count))) else {
+        guard let rules = ZoneRules(tzif: bytes) else {
             throw .invalid("\(excerpt(path)) is damaged, counts leap seconds, or is not a time zone; \(advice)")
         }
         return rules

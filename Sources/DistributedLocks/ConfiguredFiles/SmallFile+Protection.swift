@@ -47,8 +47,8 @@ extension SmallFile {
     private static func isInMemory(_ descriptor: Int32) -> Bool {
         #if os(Linux)
             let type = MountTable.type(
-                fileInfo: systemText("/proc/self/fdinfo/\(descriptor)"),
-                mounts: systemText("/proc/self/mountinfo")
+                fileInfo: Descriptor.text(of: "/proc/self/fdinfo/\(descriptor)"),
+                mounts: Descriptor.text(of: "/proc/self/mountinfo")
             )
             return type == "tmpfs" || type == "ramfs"
         #else

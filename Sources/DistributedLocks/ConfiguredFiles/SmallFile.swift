@@ -34,47 +34,20 @@ package struct SmallFile {
     /// - Returns: The contents; if that is more than `limit` bytes, the first `limit + 1` of them.
     /// - Throws: `LockError.invalid` with the path, the problem, and the remedy.
     package func read(atMost limit: Int) throws(LockError) -> [UInt8] {
-        // Not blocking: opening a pipe without a writer would block for ever.
-        let descriptor = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK)
-        guard descriptor >= 0 else { throw .invalid("cannot open \(what) \(path): \(Self.reason)") }
-        defer { _ = close(descriptor) }
-        var status = stat()
-        guard fstat(descriptor, &status) == 0 else { throw .invalid("cannot read \(what) \(path): \(Self.reason)") }
-        guard status.st_mode & S_IFMT == S_IFREG else { throw .invalid("\(what) \(path) is not a regular file") }
-        if protection != .none { try checkProtection(status, descriptor) }
-        return try bytes(of: descriptor, atMost: limit)
-    }
-
-    private func bytes(of descriptor: Int32, atMost limit: Int) throws(LockError) -> [UInt8] {
-        var bytes: [UInt8] = []
-        var chunk = [UInt8](repeating: 0, count: 4_096)
-        while bytes.count <= limit {
-            let wanted = min(chunk.count, limit + 1 - bytes.count)
-            let count = systemRead(descriptor, &chunk, wanted)
-            if count == 0 { break }
-            if count < 0 {
-                guard errno == EINTR else { throw .invalid("cannot read \(what) \(path): \(Self.reason)") }
-                continue
-            }
-            bytes += chunk[..<count]
+        let file = try attempt("open") { () throws(PlatformErrno) in try Descriptor.openForReading(path) }
+        let status = try attempt("read", file.attributes)
+        guard status.kind == S_IFREG else { throw .invalid("\(what) \(path) is not a regular file") }
+        if protection != .none {
+            try file.withNumber { number throws(LockError) in try checkProtection(status, number) }
         }
-        return bytes
+        return try attempt("read") { () throws(PlatformErrno) in try file.contents(atMost: limit + 1) }
     }
 
-    /// The text of a file in /proc; empty if it cannot be read.
-    package static func systemText(_ path: String) -> String {
-        let file = SmallFile(path, what: "what the system says", protection: .none)
-        return String(decoding: (try? file.read(atMost: 1 << 20)) ?? [], as: UTF8.self)
+    private func attempt<Value>(_ verb: String, _ call: () throws(PlatformErrno) -> Value) throws(LockError) -> Value {
+        do {
+            return try call()
+        } catch {
+            throw .invalid("cannot \(verb) \(what) \(path): \(error.text)")
+        }
     }
-
-    /// The system's text for the call that has just failed on this thread.
-    private static var reason: String {
-        let code = errno
-        return strerror(code).map { String(cString: $0) } ?? "error \(code)"
-    }
-}
-
-/// The system's `read`, which the method of that name hides.
-private func systemRead(_ descriptor: Int32, _ target: UnsafeMutableRawPointer, _ count: Int) -> Int {
-    read(descriptor, target, count)
 }

@@ -30,7 +30,7 @@ struct Subprocess: Sendable {
     /// Blocks until the program has ended, and returns its output.
     func run(on clock: LeaseClock) throws(LockError) -> [UInt8] {
         var ends: [Int32] = [0, 0]
-        guard pipe(&ends) == 0 else { throw failure("cannot be started: \(String(cString: strerror(errno)))") }
+        guard pipe(&ends) == 0 else { throw failure("cannot be started: \(PlatformErrno(code: errno).text)") }
         defer { for end in ends { close(end) } }
         for end in ends { _ = fcntl(end, F_SETFD, FD_CLOEXEC) }
         let deadline = clock.now.advanced(by: timeout)
@@ -97,7 +97,7 @@ struct Subprocess: Sendable {
             posix_spawnattr_setflags(&attributes, Int16(POSIX_SPAWN_SETSIGMASK))
             var child = pid_t()
             let code = posix_spawn(&child, path, &actions, &attributes, arguments + [nil], pairs + [nil])
-            guard code == 0 else { throw failure("cannot be started: \(String(cString: strerror(code)))") }
+            guard code == 0 else { throw failure("cannot be started: \(PlatformErrno(code: code).text)") }
             return child
         #else
             throw failure("cannot be started on this platform; \(advice)")

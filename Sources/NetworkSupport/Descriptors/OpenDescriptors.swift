@@ -38,7 +38,7 @@
 
         /// The descriptors that an epoll descriptor watches.
         private static func watched(by descriptor: Int32) -> [Int32] {
-            SmallFile.systemText("/proc/self/fdinfo/\(descriptor)").split(separator: "\n").compactMap { line in
+            Descriptor.text(of: "/proc/self/fdinfo/\(descriptor)").split(separator: "\n").compactMap { line in
                 guard line.hasPrefix("tfd:") else { return nil }
                 return line.dropFirst(4).split(separator: " ").first.flatMap { Int32($0) }
             }

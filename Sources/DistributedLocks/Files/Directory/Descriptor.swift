@@ -66,6 +66,12 @@ package final class Descriptor: Sendable {
         )
     }
 
+    /// Opens a file of the system or of a setting for reading. It follows symbolic links, and does not wait for the
+    /// writer of a pipe.
+    static func openForReading(_ path: String) throws(PlatformErrno) -> Descriptor {
+        Descriptor(number: try PlatformErrno.check { openat(AT_FDCWD, path, O_RDONLY | O_CLOEXEC | O_NONBLOCK) })
+    }
+
     /// Opens `path` as ``open(_:in:_:makeRoom:)`` does, for a file that is read often: reads do not update its access
     /// time, if the system allows that.
     static func openUntimed(

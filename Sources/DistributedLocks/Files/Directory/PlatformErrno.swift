@@ -9,10 +9,10 @@ package struct PlatformErrno: Error, Hashable, Sendable {
     }
 
     /// The error of the call that has just returned on this thread.
-    static var current: PlatformErrno { PlatformErrno(code: errno) }
+    package static var current: PlatformErrno { PlatformErrno(code: errno) }
 
     /// The system's text for the error, for example `No such file or directory`.
-    var text: String {
+    package var text: String {
         guard let message = strerror(code) else { return "error \(code)" }
         return String(cString: message)
     }
