@@ -195,7 +195,7 @@ static bool getent_confirms(const char *getent, uid_t user, const char *home) {
 
 // MARK: - The decision
 
-/// Replaces the function of Sources/CDLockChild/users.c.
+/// Replaces the function of Sources/CDLockChild/run/users.c.
 bool dlock_can_look_up_user(uint32_t user) {
     struct user_entry entry;
     const char *home = listed_home(user, &entry);

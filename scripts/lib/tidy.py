@@ -4,6 +4,7 @@
 
 * No circle between the folders of a module, nor between modules: if a folder uses a type of another one, that one (and what it
   uses in turn) uses none of the first. Found by the names of types that are declared at the top level of a file.
+* The top folders of the core are its layers, and each uses only those before it.
 * No circle between the C files of a module, found by the functions that they define and call.
 * No file declares types that nothing else uses, unless they are public.
 """
@@ -20,6 +21,7 @@ DECLARATION = re.compile(
 EXTENSION = re.compile(r"^(?:public |package |private |fileprivate )?extension (\w+)", re.MULTILINE)
 WORD = re.compile(r"\b[A-Z]\w*\b")
 C_FUNCTION = re.compile(r"^(?!static|extern)\w[^(\n]*\b(dlock_\w+)\(", re.MULTILINE)
+LAYERS = ["Basics", "Store", "LocalStores", "Locks", "Records", "Jobs", "Operating"]
 ONLY_LOCAL = ("private ", "fileprivate ")
 
 
@@ -89,9 +91,21 @@ def circles(uses: dict[str, dict[str, str]]) -> list[list[str]]:
     return [list(circle) for circle in sorted(found)]
 
 
+def broken_layers(core: Module) -> list[str]:
+    strangers = {core.room(path, depth=1) for path in core.files} - {"", *LAYERS}
+    if strangers:
+        return [f"{core.name}: move {folder} into one of the layers {', '.join(LAYERS)}" for folder in sorted(strangers)]
+    return [
+        f"{core.name}: the layer {layer} must not use {other}: {example}"
+        for layer, others in core.uses(depth=1).items()
+        for other, example in others.items()
+        if LAYERS.index(other) > LAYERS.index(layer)
+    ]
+
+
 def c_calls(folder: pathlib.Path) -> dict[str, dict[str, str]]:
     """For each C file, the other files whose functions it calls, with an example."""
-    files = {path.name: without_text(path.read_text()) for path in sorted(folder.glob("*.c"))}
+    files = {path.name: without_text(path.read_text()) for path in sorted(folder.rglob("*.c"))}
     homes = {function: name for name, code in files.items() for function in C_FUNCTION.findall(code)}
     return {
         name: {homes[word]: word for word in re.findall(r"\w+", code) if homes.get(word, name) != name} for name, code in files.items()
@@ -121,11 +135,12 @@ def main() -> int:
     everything = {path: set(WORD.findall(code)) for module in modules + tests for path, code in module.files.items()}
     problems: list[str] = []
     for module in modules:
-        for uses in (module.uses(depth=1), module.uses(depth=2)):
+        for uses in map(module.uses, (1, 2, 3)):
             for circle in circles(uses):
                 problems.append(f"{module.name}: the folders {', '.join(circle)} use each other:")
                 problems += [f"    {room} -> {other}: {uses[room][other]}" for room in circle for other in uses[room] if other in circle]
         problems += [f"{module.name}: {', '.join(circle)} call each other" for circle in circles(c_calls(module.folder))]
+    problems += broken_layers(next(module for module in modules if module.name == "DistributedLocks"))
     for module in modules + tests:
         problems += unused_files(module, everything)
     print("\n".join(problems), end="\n" if problems else "")

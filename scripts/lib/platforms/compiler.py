@@ -70,9 +70,9 @@ class Compiler:
     def emit(self, name: str, *words: Word) -> list[str]:
         return self.swift("-emit-module", "-module-name", name, "-o", self.folder / f"modules/{name}.swiftmodule", *words)
 
-    def clang(self, path: pathlib.Path) -> list[str]:
+    def clang(self, path: pathlib.Path, target: pathlib.Path) -> list[str]:
         command: list[Word] = [TOOLCHAIN / "../../bin/clang", "-target", self.system.triple, "-fsyntax-only", "-Wall"]
-        return problems([*command, "-fno-color-diagnostics", "-DTRAIT_IS_ENABLED", *self.c_options, f"-I{path.parent}/include", path])
+        return problems([*command, "-fno-color-diagnostics", "-DTRAIT_IS_ENABLED", *self.c_options, f"-I{target}/include", path])
 
     def prepare(self) -> list[str]:
         """Makes everything that the modules of this package import."""

@@ -27,7 +27,7 @@ def blind_spots(compiler: Compiler) -> list[str]:
     found = compiler.swift("-typecheck", compiler.source(write(compiler.folder / "wrong.swift", "\n".join(lines))))
     rejected = {int(number) for number in re.findall(r"wrong\.swift:(\d+):\d+: error", "\n".join(found))}
     spots = [line for number, line in enumerate(lines, 1) if (number in rejected) != ("func wrong" in line)]
-    if not compiler.clang(write(compiler.folder / "wrong.c", system.wrong_c)):
+    if not compiler.clang(write(compiler.folder / "wrong.c", system.wrong_c), compiler.folder):
         spots.append(system.wrong_c)
     return [f"error: the check misjudges: {line}" for line in spots]
 
@@ -71,13 +71,13 @@ def main() -> int:
     package = plan.read()
     compilers = [Compiler(name, SYSTEMS[name], package, options.headers.resolve()) for name in options.systems or SYSTEMS]
     largest_first = sorted(package.modules.values(), key=lambda module: -len(module.files))
-    c_files = {path for folder in package.c_folders.values() for path in folder.glob("*.c")}
+    c_files = {path: folder for folder in package.c_folders.values() for path in folder.rglob("*.c")}
     with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
         jobs = {compiler: [pool.submit(declare, compiler)] for compiler in compilers}
         for compiler in compilers:
             if not jobs[compiler][0].result():
                 jobs[compiler] += [pool.submit(check, compiler, module) for module in largest_first]
-                jobs[compiler] += [pool.submit(compiler.clang, path) for path in c_files]
+                jobs[compiler] += [pool.submit(compiler.clang, path, folder) for path, folder in c_files.items()]
     count = 0
     for compiler in compilers:
         found = {line.replace(f"{compiler.folder}/copy/", "") for job in jobs[compiler] for line in job.result()}

@@ -13,12 +13,12 @@
 #endif
 
 #include "CDLockChild.h"
-#include "descriptors.h"
-#include "group.h"
-#include "guard.h"
-#include "heir.h"
-#include "pipes.h"
-#include "shell.h"
+#include "../run/descriptors.h"
+#include "../run/group.h"
+#include "../run/guard.h"
+#include "../run/heir.h"
+#include "../run/pipes.h"
+#include "../run/shell.h"
 
 // `dlock serve` holds locks for another process, its "owner", which sends requests to its standard input. This file
 // reads that input, and reports the end as soon as the input closes or the owner dies. The owner is watched through a

@@ -18,10 +18,10 @@
 #include <unistd.h>
 
 #include "CDLockChild.h"
-#include "group.h"
-#include "pipes.h"
-#include "title.h"
-#include "view.h"
+#include "../run/group.h"
+#include "../run/pipes.h"
+#include "../run/title.h"
+#include "../run/view.h"
 
 static const int forwarded[] = {SIGINT, SIGTERM, SIGHUP, SIGQUIT};
 

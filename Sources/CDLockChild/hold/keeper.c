@@ -18,12 +18,12 @@
 #include <unistd.h>
 
 #include "CDLockChild.h"
-#include "descriptors.h"
-#include "error_stream.h"
-#include "guard.h"
-#include "sharers.h"
-#include "shell.h"
-#include "title.h"
+#include "../run/descriptors.h"
+#include "../run/error_stream.h"
+#include "../run/guard.h"
+#include "../run/sharers.h"
+#include "../run/shell.h"
+#include "../run/title.h"
 
 /// How often the keeper checks whether its script has exited, where the system has no pidfd. In milliseconds.
 enum { script_interval = 200 };

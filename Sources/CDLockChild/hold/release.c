@@ -14,9 +14,9 @@
 #include <unistd.h>
 
 #include "CDLockChild.h"
-#include "descriptors.h"
-#include "handle.h"
-#include "signals.h"
+#include "../run/descriptors.h"
+#include "../run/handle.h"
+#include "../run/signals.h"
 
 static int release_hold(struct handle of_script, bool *was_lost) {
     // The file is opened again, so that the byte locks of this process end with it.
