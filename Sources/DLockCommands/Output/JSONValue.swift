@@ -31,19 +31,39 @@ enum JSONValue: Hashable, Sendable {
 
     /// The value as one line.
     var line: String {
+        var bytes: [UInt8] = []
+        write(to: &bytes)
+        return String(decoding: bytes, as: UTF8.self)
+    }
+
+    /// Appends ``line``.
+    func write(to bytes: inout [UInt8]) {
         switch self {
         case .array(let values):
-            "[" + values.map(\.line).joined(separator: ",") + "]"
+            bytes.append(UInt8(ascii: "["))
+            for (index, value) in values.enumerated() {
+                if index > 0 { bytes.append(UInt8(ascii: ",")) }
+                value.write(to: &bytes)
+            }
+            bytes.append(UInt8(ascii: "]"))
         case .object(let members):
-            "{" + members.map { "\(Self.quoted($0.name)):\($0.value.line)" }.joined(separator: ",") + "}"
-        case .encoded(let line): line
-        case .null: "null"
-        case .string(let text): Self.quoted(text)
-        case .integer(let value): "\(value)"
-        case .unsigned(let value): "\(value)"
-        case .number(let value) where !value.isFinite: "null"
-        case .number(let value): value == value.rounded() && abs(value) < 1e15 ? "\(Int64(value))" : "\(value)"
-        case .boolean(let value): value ? "true" : "false"
+            bytes.append(UInt8(ascii: "{"))
+            for (index, member) in members.enumerated() {
+                if index > 0 { bytes.append(UInt8(ascii: ",")) }
+                Self.write(quoting: member.name, to: &bytes)
+                bytes.append(UInt8(ascii: ":"))
+                member.value.write(to: &bytes)
+            }
+            bytes.append(UInt8(ascii: "}"))
+        case .string(let text): Self.write(quoting: text, to: &bytes)
+        case .encoded(let line): bytes += line.utf8
+        case .null: bytes += "null".utf8
+        case .integer(let value): bytes += String(value).utf8
+        case .unsigned(let value): bytes += String(value).utf8
+        case .number(let value) where !value.isFinite: bytes += "null".utf8
+        case .number(let value) where value == value.rounded() && abs(value) < 1e15: bytes += String(Int64(value)).utf8
+        case .number(let value): bytes += value.description.utf8
+        case .boolean(let value): bytes += value.description.utf8
         }
     }
 
@@ -61,22 +81,26 @@ enum JSONValue: Hashable, Sendable {
         case .array(let values):
             block("[", values.map { $0.lines(indent: inner) }, "]")
         case .object(let members):
-            block("{", members.map { "\(Self.quoted($0.name)): \($0.value.lines(indent: inner))" }, "}")
+            block("{", members.map { "\(JSONValue.string($0.name).line): \($0.value.lines(indent: inner))" }, "}")
         default: line
         }
     }
 
-    /// A JSON string that is safe on a terminal: characters that `printable` makes visible are escaped.
-    private static func quoted(_ text: String) -> String {
-        text.unicodeScalars.reduce(into: "\"") { result, scalar in
+    /// Appends a JSON string that is safe on a terminal: characters that `printable` makes visible are escaped.
+    private static func write(quoting text: String, to bytes: inout [UInt8]) {
+        bytes.append(UInt8(ascii: "\""))
+        for scalar in text.unicodeScalars {
             switch scalar {
-            case "\"": result += "\\\""
-            case "\\": result += "\\\\"
-            case "\n": result += "\\n"
-            case "\t": result += "\\t"
-            case _ where isControl(scalar): for unit in scalar.utf16 { result += "\\u" + unit.hexadecimal(digits: 4) }
-            default: result.unicodeScalars.append(scalar)
+            case "\"": bytes += #"\""#.utf8
+            case "\\": bytes += #"\\"#.utf8
+            case "\n": bytes += #"\n"#.utf8
+            case "\t": bytes += #"\t"#.utf8
+            case " "..."~": bytes.append(UInt8(ascii: scalar))
+            case _ where isControl(scalar):
+                for unit in scalar.utf16 { bytes += (#"\u"# + unit.hexadecimal(digits: 4)).utf8 }
+            default: bytes += scalar.utf8
             }
-        } + "\""
+        }
+        bytes.append(UInt8(ascii: "\""))
     }
 }

@@ -48,19 +48,19 @@ final class EventOutput: Sendable {
     /// Writes events as long as that cannot block, and removes them from `events`.
     private func writeWhileThereIsRoom(_ events: inout ArraySlice<ServeEvent>) {
         while !events.isEmpty {
-            var writer = JSONLineWriter()
-            writer.reserveCapacity(min(events.count * Self.usualLineBytes, Int(PIPE_BUF) + Self.usualLineBytes))
+            var bytes: [UInt8] = []
+            bytes.reserveCapacity(min(events.count * Self.usualLineBytes, Int(PIPE_BUF) + Self.usualLineBytes))
             var count = 0
             var length = 0
             for event in events {
-                event.write(to: &writer)
+                event.write(to: &bytes)
                 // A pipe that has any room takes `PIPE_BUF` bytes without blocking. A longer line goes to the backlog.
-                guard writer.bytes.count <= PIPE_BUF else { break }
-                length = writer.bytes.count
+                guard bytes.count <= PIPE_BUF else { break }
+                length = bytes.count
                 count += 1
             }
             guard count > 0, hasRoom(withinMilliseconds: 0) else { return }
-            write(writer.bytes[..<length])
+            write(bytes[..<length])
             events.removeFirst(count)
         }
     }

@@ -46,8 +46,8 @@ struct EventBacklog {
     }
 
     private static func line(of event: ServeEvent) -> [UInt8] {
-        var writer = JSONLineWriter()
-        event.write(to: &writer)
-        return writer.bytes
+        var bytes: [UInt8] = []
+        event.write(to: &bytes)
+        return bytes
     }
 }

@@ -54,7 +54,7 @@ enum ServeEvent: Equatable, Sendable {
         }
     }
 
-    private var name: StaticString {
+    private var name: String {
         switch self {
         case .hello: "hello"
         case .waiting: "waiting"
@@ -68,35 +68,28 @@ enum ServeEvent: Equatable, Sendable {
         }
     }
 
-    /// Writes the event as a line of JSON.
-    func write(to line: inout JSONLineWriter) {
-        line.begin(event: name)
-        if let id { line.add("id", id: id) }
+    /// Appends the event as a line of JSON.
+    func write(to bytes: inout [UInt8]) {
+        JSONValue.object(JSONValue.members(["event": .string(name), "id": id.map(JSONValue.integer)]) + details).write(
+            to: &bytes
+        )
+        bytes.append(UInt8(ascii: "\n"))
+    }
+
+    private var details: [JSONValue.Member] {
         switch self {
-        case .hello:
-            for member in Self.greeting { line.add(member) }
-        case .waiting(_, let time):
-            line.add("seconds", seconds: time / .seconds(1))
-        case .held(_, let grant, let deadline):
-            grant.write(to: &line)
-            deadline?.write(to: &line)
-        case .renewed(_, let deadline):
-            deadline.write(to: &line)
-        case .lost(_, let failure):
-            failure.writeExplanation(to: &line)
-        case .released:
-            break
+        case .hello: Self.greeting
+        case .waiting(_, let time): JSONValue.members(["seconds": .number(time / .seconds(1))])
+        case .held(_, let grant, let deadline): grant.members + (deadline?.members ?? [])
+        case .renewed(_, let deadline): deadline.members
+        case .lost(_, let failure): failure.explanation
+        case .released: []
         case .ended(_, let failure, let isPending):
-            failure?.write(to: &line)
-            if isPending { line.add("pending", value: .boolean(true)) }
-        case .answered(_, let answer):
-            line.add(answer)
-        case .error(let failure):
-            failure.write(to: &line)
-        case .warning(let message):
-            line.add("message", text: printable(message))
+            (failure?.members ?? []) + JSONValue.members(["pending": isPending ? .boolean(true) : nil])
+        case .answered(_, let answer): [answer]
+        case .error(let failure): failure.members
+        case .warning(let message): JSONValue.members(["message": .string(printable(message))])
         }
-        line.end()
     }
 
     private static var greeting: [JSONValue.Member] {
@@ -109,31 +102,35 @@ enum ServeEvent: Equatable, Sendable {
 }
 
 extension ServeEvent.Grant {
-    fileprivate func write(to line: inout JSONLineWriter) {
-        line.add("tokens", tokens: tokens)
-        line.add("guard_tokens", tokens: guardTokens)
-        if let resources { line.add("resources", value: .array(resources.map(JSONValue.string))) }
-        line.add("period_start", text: periodStart)
-        line.add("period_end", text: periodEnd)
+    fileprivate var members: [JSONValue.Member] {
+        JSONValue.members([
+            "tokens": Self.decimalStrings(tokens),
+            "guard_tokens": Self.decimalStrings(guardTokens),
+            "resources": resources.map { .array($0.map(JSONValue.string)) },
+            "period_start": periodStart.map(JSONValue.string),
+            "period_end": periodEnd.map(JSONValue.string),
+        ])
+    }
+
+    /// A number in JavaScript has only 53 bits.
+    private static func decimalStrings(_ tokens: [FencingToken]) -> JSONValue {
+        .array(tokens.map { .string(String($0.rawValue)) })
     }
 }
 
 extension ServeEvent.Deadline {
-    fileprivate func write(to line: inout JSONLineWriter) {
-        line.add("deadline", seconds: seconds)
-        line.add("reason", word: reason.protocolWord)
+    fileprivate var members: [JSONValue.Member] {
+        JSONValue.members(["deadline": .number(seconds), "reason": .string(reason.protocolWord)])
     }
 }
 
 extension ServeFailure {
-    fileprivate func write(to line: inout JSONLineWriter) {
-        line.add("error", word: kind)
-        writeExplanation(to: &line)
-        line.add("url_problem", text: urlProblem)
+    fileprivate var members: [JSONValue.Member] {
+        JSONValue.members(["error": .string(kind)]) + explanation
+            + JSONValue.members(["url_problem": urlProblem.map(JSONValue.string)])
     }
 
-    fileprivate func writeExplanation(to line: inout JSONLineWriter) {
-        line.add("reason", text: reason)
-        line.add("message", text: message)
+    fileprivate var explanation: [JSONValue.Member] {
+        JSONValue.members(["reason": reason.map(JSONValue.string), "message": .string(message)])
     }
 }

@@ -5,9 +5,9 @@ import Testing
 
 extension ServeEvent {
     var line: String {
-        var writer = JSONLineWriter()
-        write(to: &writer)
-        return String(decoding: writer.bytes, as: UTF8.self)
+        var bytes: [UInt8] = []
+        write(to: &bytes)
+        return String(decoding: bytes, as: UTF8.self)
     }
 }
 
@@ -46,7 +46,7 @@ struct ServeEventTests {
         grant.periodEnd = "y"
         let tokens =
             #""tokens":["\#(first + 1 << 63)","\#(second + 1 << 63)"],"guard_tokens":["\#(first)","\#(second)"]"#
-        let rest = #""resources":["0","\""],"period_start":"x","period_end":"y","deadline":8.0,"reason":"expired""#
+        let rest = #""resources":["0","\""],"period_start":"x","period_end":"y","deadline":8,"reason":"expired""#
         let deadline = ServeEvent.Deadline(seconds: 8, reason: .expired)
         #expect(ServeEvent.held(id: 1, grant, deadline).line == #"{"event":"held","id":1,\#(tokens),\#(rest)}\#n"#)
         let plain = ServeEvent.held(id: 1, ServeEvent.Grant(of: leases.leases), nil)

@@ -194,7 +194,7 @@ struct ServeJobTests {
         let scene = ServeScene()
         scene.once(1, earlyJob(in: scene, timeout: 1))
         await scene.clock.advance(by: .seconds(24))
-        #expect(scene.lastLine(of: 1) == #"{"event":"waiting","id":1,"seconds":25.0}\#n"#)
+        #expect(scene.lastLine(of: 1) == #"{"event":"waiting","id":1,"seconds":25}\#n"#)
         #expect(try await scene.holders(of: "job").isEmpty)
         await scene.clock.advance(by: .seconds(1))
         #expect(scene.story(of: 1) == ["waiting", "held"])

@@ -71,10 +71,10 @@ extension FuzzTarget {
     }
 
     private static func checkAnswer(id: Int64, _ failure: ServeFailure) throws {
-        var writer = JSONLineWriter()
-        ServeEvent.ended(id: id, failure).write(to: &writer)
-        try require(writer.bytes.count { $0 < 0x20 } == 1, "an error is one line without control characters")
-        let values = try JSONReader.members(of: writer.bytes.dropLast()).map(\.value)
+        var bytes: [UInt8] = []
+        ServeEvent.ended(id: id, failure).write(to: &bytes)
+        try require(bytes.count { $0 < 0x20 } == 1, "an error is one line without control characters")
+        let values = try JSONReader.members(of: bytes.dropLast()).map(\.value)
         let expected: [JSONValue] = [.string("ended"), .integer(id), .string("invalid"), .string(failure.message)]
         try require(values == expected, "a client reads what was written")
     }
