@@ -2,7 +2,8 @@ import DistributedLocks
 
 /// Parses one request line of `dlock serve`: a JSON object (RFC 8259) of a limited depth, in strict UTF-8.
 ///
-/// `JSONDecoder` is not used: it has no option for the depth, and took up to a fifth of the time of `dlock serve`.
+/// `JSONDecoder` is not used. With it, a lock from Python takes more CPU time in all processes together: about 10 % on
+/// Redis, 18 % in a folder, and 24 % for 64 tasks on Redis. It also accepts repeated fields.
 struct JSONReader {
     private static var malformed: LockError { .invalid("a request must be one JSON object on one line, in UTF-8") }
 
@@ -158,13 +159,7 @@ struct JSONReader {
     }
 
     private func text(since start: Int) throws(LockError) -> String {
-        let text = bytes.withUnsafeBufferPointer { line -> String? in
-            let part = UnsafeBufferPointer(rebasing: line[start..<position])
-            // Decoding replaces invalid UTF-8, but is several times faster than the generic validation.
-            if part.allSatisfy(Unicode.ASCII.isASCII) { return String(decoding: part, as: UTF8.self) }
-            return String(validating: part, as: UTF8.self)
-        }
-        guard let text else { throw Self.malformed }
+        guard let text = String(validating: bytes[start..<position], as: UTF8.self) else { throw Self.malformed }
         return text
     }
 }

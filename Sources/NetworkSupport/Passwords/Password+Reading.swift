@@ -64,7 +64,7 @@ extension Password {
     ///
     /// - Throws: `LockError.invalid`, without the text.
     static func provided(_ result: String) throws(LockError) -> Password {
-        let bytes = withoutUnmeant(result.utf8)
+        let bytes = result.utf8.withoutMarkAndLineEnds
         guard (1...maximumLength).contains(bytes.count), !bytes.contains(0) else {
             throw .invalid("the password closure must return 1 to \(maximumLength) bytes, and no zero byte")
         }
@@ -75,17 +75,8 @@ extension Password {
     /// if there is none.
     private static func value(of variable: String, _ environment: (String) -> String?) -> String? {
         guard let value = environment(variable) else { return nil }
-        let text = withoutUnmeant(value.utf8)
+        let text = value.utf8.withoutMarkAndLineEnds
         return text.isEmpty ? nil : String(Substring(text))
-    }
-
-    /// Takes away what editors and shells add to a password: a byte order mark at the beginning, line ends at the end.
-    /// Blanks count.
-    private static func withoutUnmeant<Bytes: BidirectionalCollection<UInt8>>(_ bytes: Bytes) -> Bytes.SubSequence {
-        let mark = "\u{FEFF}".utf8
-        var meant = bytes.starts(with: mark) ? bytes.dropFirst(mark.count) : bytes[...]
-        while let last = meant.last, last == UInt8(ascii: "\n") || last == UInt8(ascii: "\r") { _ = meant.popLast() }
-        return meant
     }
 
     /// The first line of a password file.
@@ -102,7 +93,7 @@ extension Password {
         guard line.count <= maximumLength else {
             throw .invalid("the first line of \(what) \(path) is longer than \(maximumLength) bytes")
         }
-        guard let text = String(validating: withoutUnmeant(line), as: UTF8.self), !text.utf8.contains(0) else {
+        guard let text = String(validating: line.withoutMarkAndLineEnds, as: UTF8.self), !text.utf8.contains(0) else {
             throw .invalid("the first line of \(what) \(path) is not UTF-8; save the file as UTF-8, without zero bytes")
         }
         guard !text.isEmpty else { throw .invalid("the first line of \(what) \(path) is empty") }

@@ -11,9 +11,7 @@ struct PasswordFile {
     /// The password of the first line that matches. `*` matches anything, and a backslash escapes the next byte.
     func password(host: String, port: String, database: String, user: String) -> String? {
         let hosts = LibpqSettings.socketFolders.contains(host) ? [host, "localhost"] : [host]
-        let bom = "\u{FEFF}".utf8
-        for var line in bytes.dropFirst(bytes.starts(with: bom) ? bom.count : 0).split(separator: UInt8(ascii: "\n")) {
-            while line.last == UInt8(ascii: "\r") { line.removeLast() }
+        for var line in bytes.split(separator: UInt8(ascii: "\n")).map(\.withoutMarkAndLineEnds) {
             let matches = [hosts, [port], [database], [user]].allSatisfy { wanted in
                 let isWildcard = line.starts(with: "*:".utf8)
                 return wanted.contains(Self.field(&line)) || isWildcard

@@ -4,12 +4,6 @@
 extension StringProtocol {
     /// The text without the invisible characters at its ends.
     package var withoutUnseenEnds: String {
-        // Nearly every text has none.
-        if let first = utf8.first, let last = Substring(self).utf8.last, (0x21...0x7E).contains(first),
-            (0x21...0x7E).contains(last)
-        {
-            return String(self)
-        }
         var signs = Substring(self).unicodeScalars
         while let last = signs.last, last.isUnseen { signs.removeLast() }
         return String(signs.drop(while: \.isUnseen))
@@ -28,6 +22,17 @@ extension StringProtocol {
             default: "an invisible character (U+\(String(sign.value, radix: 16, uppercase: true)))"
             }
         }
+    }
+}
+
+extension BidirectionalCollection<UInt8> {
+    /// A secret without what editors and shells add: a byte order mark at the beginning, and line ends at the end. Blanks
+    /// can be part of it.
+    package var withoutMarkAndLineEnds: SubSequence {
+        let mark = "\u{FEFF}".utf8
+        var meant = starts(with: mark) ? dropFirst(mark.count) : self[...]
+        while let last = meant.last, last == UInt8(ascii: "\n") || last == UInt8(ascii: "\r") { _ = meant.popLast() }
+        return meant
     }
 }
 
