@@ -94,7 +94,7 @@ import Testing
             let holder = isFree ? nil : try await scene.otherLock.acquire()
             let seen = Shared(0)
             let refusal = scene.proxy.refuse("NOSCRIPT No matching script", times: 1) { command in
-                guard command.runs(.acquire) else { return false }
+                guard RedisUnderTest.requests(.acquire)(command) else { return false }
                 return seen.withLock { count in
                     count += 1
                     return count == 4
