@@ -10,7 +10,7 @@ extension Script {
     static let acquire = Script(
         "acquire",
         dlock_acquire_lua,
-        sha1: "29f3fe3eb99e3fb71dcb3fcfbf60cc3cd88cba7b"
+        sha1: "f7b6fefd077e0bcd555a43870df61d66fec43e57"
     )
     /// Confirms that waiters still wait.
     static let heartbeat = Script(

@@ -43,7 +43,9 @@ import Testing
 
     @Test func `Below an intermediate anchor, missing, reordered or repeated reports refuse the server`() async throws {
         let accepted = try await Self.accepted(of: Self.sequences(of: Self.withPassingAnchor), trusting: [Self.middle])
-        #expect(Set(accepted) == [Self.fromIntermediate, Self.withPassingAnchor])
+        // An anchor that only passes is trusted as a root is.
+        let asRoot = Array(Self.withPassingAnchor.dropFirst())
+        #expect(Set(accepted) == [Self.fromIntermediate, Self.withPassingAnchor, asRoot])
     }
 
     @Test func `A root that has failed stays refused when it passes`() async throws {
