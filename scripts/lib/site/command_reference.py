@@ -1,9 +1,13 @@
-"""The page of the command's reference, from the manual page. Each command, option and variable gets a heading."""
+"""The page of the command's reference, from the manual page. Each command, option and variable gets a heading.
+
+mandoc converts the manual page to HTML. Its classes are the names of the macros; its style sheet, mandoc.css, lists them.
+"""
 
 import html
 import re
+import subprocess
+from xml.etree.ElementTree import Element, fromstring
 
-import mdoc
 from conversion import code_block
 from entries import entry_heading
 
@@ -33,16 +37,42 @@ def help_syntax(match: re.Match[str]) -> str:
     return html.escape(match[0]) if match[0] in "<>&" else f"\\{match[0]}"
 
 
-def prose(lines: list[mdoc.Line]) -> str:
-    text = " ".join(f"`{line.text}`" if line.is_code else HELP_SYNTAX.sub(help_syntax, line.text) for line in lines)
-    return re.sub(r"(?<=`) (?=[.,:;]( |$))", "", text)
+def read_manual(source: str) -> Element:
+    # Not `-W warning`, which depends on the clock: a date in the future is one.
+    command = ["mandoc", "-T", "html", "-K", "utf-8", "-W", "error", "-O", "fragment"]
+    result = subprocess.run(command, input=source, capture_output=True, encoding="utf-8", check=False)
+    if result.returncode != 0:
+        raise ValueError(result.stderr.strip())
+    manual = fromstring(f"<body>{result.stdout}</body>")
+    # Arguments are written as in the help: `<name> ...`.
+    for argument in manual.iterfind(".//*[@class='Ar']"):
+        argument.text = re.sub(r"^\S+", r"<\g<0>>", plain(argument))
+    return manual
 
 
-def paragraph(lines: list[mdoc.Line]) -> str:
-    """Links the options that a command shares with `dlock run` to their entries there."""
-    if len(lines) != 1 or not lines[0].text.endswith(SHARED_OPTIONS):
-        return prose(lines)
-    options = lines[0].text.removesuffix(SHARED_OPTIONS).split(", ")
+def plain(element: Element) -> str:
+    return " ".join("".join(element.itertext()).split())
+
+
+def prose(element: Element) -> str:
+    for inner in element.iterfind(".//*"):
+        if inner.tag not in ("a", "code", "span", "var"):
+            raise ValueError(f"cannot show <{inner.tag}> within a text: {plain(element)}")
+    text = HELP_SYNTAX.sub(help_syntax, element.text or "")
+    for child in element:
+        text += f"`{plain(child)}`" + HELP_SYNTAX.sub(help_syntax, child.tail or "")
+    return " ".join(text.split())
+
+
+def paragraph(element: Element) -> str:
+    """A bold paragraph is the title of a group of options. Those shared with `dlock run` link to their entries there."""
+    text = plain(element)
+    bold = element.find(".//*[@class='Sy']")
+    if bold is not None and plain(bold) == text:
+        return f"**{text}**\n{NOT_SEARCHED}"
+    if not text.endswith(SHARED_OPTIONS):
+        return prose(element)
+    options = text.removesuffix(SHARED_OPTIONS).split(", ")
     links = [f"[`{option}`](#dlock-run{option})" for option in options]
     return f"{', '.join(links)}: as with `dlock run`.\n{NOT_SEARCHED}"
 
@@ -55,42 +85,42 @@ def option_heading(spellings: str, command: str) -> str:
     return entry_heading(f"{title} <small>{command}</small>", name=name, anchor=command.replace(" ", "-") + name)
 
 
-def item(block: mdoc.Block, command: str) -> str:
-    tag = mdoc.printed(block.arguments)
-    names = tag.split(", ")
+def item(term: Element, description: Element, command: str) -> str:
+    names = plain(term).split(", ")
     title = ", ".join(f"`{name}`" for name in names)
-    match block.arguments[0]:
-        case "Fl":
-            return f"{option_heading(tag, command)}\n\n{prose(block.lines)}"
-        case "Ev":
-            return f"{entry_heading(title, name=names[0], anchor=names[0])}\n\n{prose(block.lines)}"
-        case _:
-            return f"* {title}: {prose(block.lines)}"
+    if term.find(".//*[@class='Fl']") is not None:
+        return f"{option_heading(plain(term), command)}\n\n{prose(description)}"
+    if term.find(".//*[@class='Ev']") is not None:
+        return f"{entry_heading(title, name=names[0], anchor=names[0])}\n\n{prose(description)}"
+    return f"* {title}: {prose(description)}"
+
+
+def blocks(section: Element, command: str) -> list[str]:
+    """The text of a section, without its heading and its subsections."""
+    written = []
+    for element in section[1:]:
+        if element.tag == "p":
+            written.append(paragraph(element))
+        elif element.tag == "dl":
+            written += [item(term, description, command) for term, description in zip(element.findall("dt"), element.findall("dd"))]
+        elif (example := element.findtext("pre")) is not None:
+            written.append(code_block(example, "text"))
+        elif element.tag != "section":
+            raise ValueError(f"cannot show <{element.tag}>: {plain(element)}")
+    return written
 
 
 def command_reference(source: str) -> str:
     """Returns the page for the source of `dlock.1`. The lines of its synopsis go to the sections of their commands."""
+    manual = read_manual(source)
+    usages = [plain(usage) for usage in manual.iterfind(".//table[@class='Nm']")]
     written = [START]
-    usages: list[str] = []
-    command = "dlock"
-    for block in mdoc.parse(source):
-        title = " ".join(block.arguments)
-        match block.macro:
-            case "Sh" if title in ("NAME", "SYNOPSIS"):
-                usages = [line.text for line in block.lines]
-            case "Sh":
-                command = "dlock"
-                written += [f"## {title.capitalize()}", prose(block.lines)]
-            case "Ss":
-                command = title
-                usage = "\n".join(line for line in usages if f"{line} ".startswith(f"{command} "))
-                written += [f"## `{command}`", prose(block.lines), code_block(usage, "text")]
-            case "Sy":
-                written += [f"**{title}**\n{NOT_SEARCHED}", prose(block.lines)]
-            case "Bd":
-                written.append(code_block("\n".join(line.text for line in block.lines), "text"))
-            case "It":
-                written.append(item(block, command))
-            case _:
-                written.append(paragraph(block.lines))
-    return "\n\n".join(filter(None, written)) + "\n"
+    for section in manual.iter("section"):
+        title = plain(section[0])
+        if section.get("class") == "Ss":
+            abstract, *details = blocks(section, title)
+            usage = "\n".join(line for line in usages if f"{line} ".startswith(f"{title} "))
+            written += [f"## `{title}`", abstract, code_block(usage, "text"), *details]
+        elif title not in ("NAME", "SYNOPSIS"):
+            written += [f"## {title.capitalize()}", *blocks(section, "dlock")]
+    return "\n\n".join(written) + "\n"

@@ -21,14 +21,22 @@ from python_reference import python_reference
 EXTENSIONS = ["attr_list", "sane_lists", "tables", "toc", "pymdownx.superfences", "pymdownx.tabbed"]
 
 MANUAL_PAGE = r""".Dd December 23, 2026
+.Dt DLOCK 1
+.Os
+.Sh NAME
+.Nm dlock
+.Nd locks
 .Sh SYNOPSIS
 .Nm dlock Cm run Oo Ar options Oc Ar name Oo Fl - Oc Ar command ...
 .Nm dlock Cm runs
+.Sh COMMANDS
 .Ss dlock run
 A lock\(aqs *name* is <b> [c](d) {e}; see \(aqdlock stores\(aq.
 .Bd -literal -offset indent -compact
 \&./a \-\- \(aq\en\(aq
 .Ed
+.Pp
+.Sy Common options
 .Bl -tag -width Ds
 .It Fl w , Fl -wait Ar duration
 See docs/a\-b.md#c.
@@ -36,9 +44,11 @@ See docs/a\-b.md#c.
 Hold one.
 .El
 .Ss dlock runs
+Run more.
 .Pp
 \-\-wait: as with dlock run.
 .Sh ENVIRONMENT
+.Bl -tag -width Ds
 .It Ev DLOCK_A , DLOCK_B
 For
 .Nm
@@ -46,6 +56,12 @@ with
 .Fl -zone ,
 as in
 .Xr flock 1 .
+.El
+.Sh FILES
+.Bl -tag -width Ds
+.It Pa /run/dlock
+A folder.
+.El
 """
 
 DECLARATIONS = """\
@@ -192,8 +208,9 @@ class PagesTests(unittest.TestCase):
 
     def test_what_a_reference_cannot_show_is_a_fault(self) -> None:
         cases = [
-            ("docs/man/dlock.1", ".Sh NAME\n.Em word", "unknown macro .Em"),
-            ("docs/man/dlock.1", ".Sh NAME\na \\(em b", "unknown escape \\(em"),
+            ("docs/man/dlock.1", MANUAL_PAGE + ".Zz word\n", "mandoc: "),
+            ("docs/man/dlock.1", MANUAL_PAGE + "A\n.Sy word\n", "cannot show <b> within a text"),
+            ("docs/man/dlock.1", MANUAL_PAGE + ".Bl -bullet\n.It\nword\n.El\n", "cannot show <ul>"),
             ("Clients/JavaScript/mod.d.ts", "/** @deprecated */\nexport type A = 1;", "the comment of A has JSDoc tags"),
         ]
         for path, source, fault in cases:
@@ -211,7 +228,7 @@ class CommandReferenceTests(unittest.TestCase):
         self.assertEqual(attributes(self.page, "h3", "id"), ["dlock-run--wait", "dlock-run--one-of", "DLOCK_A"])
 
     def test_each_command_has_its_usage_and_examples(self) -> None:
-        self.assertEqual(contents(self.page, "h2"), ["dlock run", "dlock runs", "Environment"])
+        self.assertEqual(contents(self.page, "h2"), ["Commands", "dlock run", "dlock runs", "Environment", "Files"])
         blocks = ["dlock run [<options>] <name> [--] <command> ...", "./a -- '\\n'", "dlock runs"]
         self.assertEqual(contents(self.page, ".//pre"), blocks)
 
@@ -220,6 +237,12 @@ class CommandReferenceTests(unittest.TestCase):
 
     def test_punctuation_follows_a_macro_without_a_blank(self) -> None:
         self.assertEqual(contents(self.page, "p")[-1], "For dlock with --zone, as in flock(1).")
+
+    def test_other_terms_are_items_of_a_list(self) -> None:
+        self.assertEqual(contents(self.page, "ul/li"), ["/run/dlock: A folder."])
+
+    def test_titles_of_groups_and_shared_options_are_not_searched(self) -> None:
+        self.assertEqual(contents(self.page, "p[@data-search-exclude]"), ["Common options", "--wait: as with dlock run."])
 
     def test_pages_and_shared_options_are_links(self) -> None:
         self.assertEqual(attributes(self.page, ".//a", "href")[1:], ["../docs/a-b.md#c", "#dlock-run--wait"])
