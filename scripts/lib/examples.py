@@ -273,12 +273,15 @@ class OrderServer(Case):
         self.redis.process.kill()
         self.assertEqual(ship(port, 43), 503)
 
-    def test_a_request_finishes_under_its_lock_during_shutdown(self) -> None:
+    def test_a_shutdown_ends_the_leader_first_and_a_request_finishes_under_its_lock(self) -> None:
         server, port = self.start()
+        wait_until("leader", lambda: self.redis.ask("EXISTS", "outbox") == "1")
         with concurrent.futures.ThreadPoolExecutor() as pool:
             request = pool.submit(ship, port, 42)
             wait_until("lock", lambda: request.done() or self.redis.ask("EXISTS", "orders/42") == "1")
             server.terminate()
+            wait_until("closed port", lambda: not listens(port))
+            self.assertEqual(self.redis.ask("EXISTS", "outbox"), "0")
             self.assertEqual(request.result(), 200)
         self.assertEqual(server.wait(120), 0)
         self.assertEqual(self.redis.ask("EXISTS", "orders/42"), "0")

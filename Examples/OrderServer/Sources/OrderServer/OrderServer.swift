@@ -4,6 +4,8 @@ import Foundation
 import Hummingbird
 import LockStores
 import Logging
+import ServiceLifecycle
+import UnixSignals
 
 @main struct OrderServer {
     static func main() async {
@@ -29,13 +31,19 @@ import Logging
         let report = try makeReport(locks) { token in logger.info("sending the report with token \(token)") }
         let relay = try makeRelay(locks) { term in logger.info("forwarding the outbox in term \(term)") }
 
-        // Shutdown goes backwards: the server answers its last requests, the services end, and then the locks close.
         let application = Application(
             router: router,
             configuration: ApplicationConfiguration(reader: reader.scoped(to: "http")),
-            services: [locks, report, relay],
             logger: logger
         )
-        try await application.runService()
+
+        // Shutdown goes backwards: the job and the leader end, the last requests are answered, and the locks close.
+        // As services of the application, they would end after the requests, so a run could still start late.
+        let group = ServiceGroup(
+            services: [locks, application, report, relay],
+            gracefulShutdownSignals: [.sigterm, .sigint],
+            logger: logger
+        )
+        try await group.run()
     }
 }
