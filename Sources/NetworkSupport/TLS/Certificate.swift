@@ -27,7 +27,7 @@ struct Certificate: Equatable, Sendable {
     var isRoot: Bool { isSelfIssued && extensions.permits(.keyCertSign) && !extensions.namesOtherKey }
 
     /// This certificate for BoringSSL's trust store. Unless it is a root, a round trip through DER strips the trust
-    /// settings of a `TRUSTED CERTIFICATE`. With them, BoringSSL's callback would never report the anchor.
+    /// settings of a `TRUSTED CERTIFICATE`. With them, swift-nio-ssl before 2.38.1 would never report the anchor.
     var asAnchor: NIOSSLCertificate? {
         isRoot ? original : try? NIOSSLCertificate(bytes: original.toDERBytes(), format: .der)
     }

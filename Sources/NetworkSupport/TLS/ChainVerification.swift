@@ -101,8 +101,8 @@ struct ChainVerification {
     /// Whether a success fits the expected order: first an anchor, then each certificate right after its issuer.
     private func mayPassNext(_ certificate: Certificate) -> Bool {
         if let issuer = chain.last { return certificate.mayBeIssued(by: issuer) }
-        // Any top will do for a pinned server. The system's CAs are not known here, and BoringSSL never reports one
-        // that has trust settings and is no root.
+        // Any top will do for a pinned server. The system's CAs are not known here. Before swift-nio-ssl 2.38.1,
+        // one that has trust settings and is no root is never reported.
         guard anchors != nil, !isPinned else { return true }
         return trustedIssuers.contains { $0 == certificate || ($0.mayGoUnreported && certificate.mayBeIssued(by: $0)) }
     }
@@ -124,7 +124,8 @@ struct ChainVerification {
         }
     }
 
-    /// Whether the top of a verified path is trusted itself. Of the system's CAs, BoringSSL reports only roots.
+    /// Whether the top of a verified path is trusted itself. Of the system's CAs only a root counts, so another
+    /// top is checked like any issuer.
     private func isAnchor(_ top: Certificate) -> Bool {
         anchors == nil ? top.isRoot : trustedIssuers.contains(top)
     }

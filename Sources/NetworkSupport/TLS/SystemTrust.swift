@@ -15,6 +15,9 @@ struct SystemTrust: Sendable {
         private static let defaultPaths: Set = ["/etc/ssl/certs/ca-certificates.crt", "/etc/ssl/certs"]
     #endif
 
+    /// How much is read of an added file, in bytes: many times the bundle of any system.
+    private static let maximumLength = 1 << 24
+
     private let roots: NIOSSLTrustRoots
     private let files: [String]
     private let folders: [String]
@@ -30,7 +33,7 @@ struct SystemTrust: Sendable {
     /// Adds the CAs to a configuration. As in OpenSSL, a file that cannot be loaded is ignored.
     func makeContext(_ configuration: TLSConfiguration, at now: UnixTime) throws -> NIOSSLContext {
         let paths = files + folders.flatMap(Self.hashedFiles)
-        let found = paths.flatMap { (try? NIOSSLCertificate.fromPEMFile($0)) ?? [] }.compactMap(Certificate.init)
+        let found = paths.flatMap { (try? Self.certificates(inFile: $0)) ?? [] }.compactMap(Certificate.init)
         // BoringSSL tries only one CA of a name, so an expired CA would hide its renewal.
         let added = found.filter { $0.flawOfDates(at: now) == nil }.compactMap(\.asAnchor)
         var configuration = configuration
@@ -43,6 +46,10 @@ struct SystemTrust: Sendable {
             configuration.trustRoots = .certificates([])
             return try NIOSSLContext(configuration: configuration)
         }
+    }
+
+    private static func certificates(inFile path: String) throws -> [NIOSSLCertificate] {
+        try PEM.certificates(in: SmallFile(path, what: "the CA file", protection: .none).read(atMost: maximumLength))
     }
 
     /// The files with names from `openssl rehash`, such as `5ed36f99.0`. NIOSSL takes no additional folders.

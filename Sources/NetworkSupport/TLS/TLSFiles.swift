@@ -49,7 +49,7 @@ struct TLSFiles: Equatable, Sendable {
         if let certificateChain, let privateKey {
             let chain = try Self.certificates(certificateChain, options.certificateChain, Self.certificateName)
             configuration.certificateChain = chain.map { .certificate($0) }
-            guard let key = try? NIOSSLPrivateKey(bytes: privateKey, format: .pem) else {
+            guard let key = try? PEM.privateKey(in: privateKey) else {
                 let path = options.privateKey ?? ""
                 throw .invalid("\(Self.keyName) \(path) has no private key in PEM format without a passphrase")
             }
@@ -97,7 +97,7 @@ struct TLSFiles: Equatable, Sendable {
         _ path: String?,
         _ what: String
     ) throws(LockError) -> [NIOSSLCertificate] {
-        guard let certificates = try? NIOSSLCertificate.fromPEMBytes(bytes), !certificates.isEmpty else {
+        guard let certificates = try? PEM.certificates(in: bytes), !certificates.isEmpty else {
             throw .invalid("\(what) \(path ?? "") has no certificates in PEM format, or a damaged one")
         }
         return certificates

@@ -42,9 +42,12 @@ import Testing
         try ChildProgram.run(["openssl", "rehash", folder])
         let missing = workshop.folder.file("missing")
         let noCA = try workshop.file("no-ca", of: [.root.with("basicConstraints", "CA:FALSE")])
+        let marked = workshop.folder.file("marked")
+        try (Data("\u{FEFF}".utf8) + Data(contentsOf: URL(filePath: file))).write(to: URL(filePath: marked))
         let environments = [
             "unset": [:],
             "file": ["SSL_CERT_FILE": file],
+            "byte order mark": ["SSL_CERT_FILE": marked],
             "folders": ["SSL_CERT_DIR": "\(missing):\(folder)", "SSL_CERT_FILE": try workshop.file("empty", of: [])],
             "missing": ["SSL_CERT_DIR": missing, "SSL_CERT_FILE": missing],
             "renewed": ["SSL_CERT_FILE": try workshop.file("renewed", of: [.root.valid(in: 2020...2021), .root])],
