@@ -65,7 +65,7 @@ struct PipedKubeconfig {
         return chunk.prefix(max(0, count))
     }
 
-    private static var reason: String { PlatformErrno(code: errno).text }
+    private static var reason: String { PlatformErrno.current.text }
 
     private func failure(_ text: String) -> LockError {
         .invalid("cannot read the kubeconfig \(excerpt(path)): \(text)")

@@ -10,8 +10,8 @@ import SystemCLibrary
 /// Runs `kubectl` or a credential plugin, and collects its standard output. The program has no standard input, and
 /// shares this process's standard error.
 ///
-/// A program that exceeds the timeout or prints too much is killed, but not the programs that it has started. No error quotes the
-/// output, which may have secrets.
+/// A program that exceeds the timeout or prints too much is killed, but not the programs that it has started. No
+/// error quotes the output, which may have secrets.
 ///
 /// The timeout is 30 s, whatever the caller's own wait is.
 struct Subprocess: Sendable {
@@ -30,7 +30,7 @@ struct Subprocess: Sendable {
     /// Blocks until the program has ended, and returns its output.
     func run(on clock: LeaseClock) throws(LockError) -> [UInt8] {
         var ends: [Int32] = [0, 0]
-        guard pipe(&ends) == 0 else { throw failure("cannot be started: \(PlatformErrno(code: errno).text)") }
+        guard pipe(&ends) == 0 else { throw failure("cannot be started: \(PlatformErrno.current.text)") }
         defer { for end in ends { close(end) } }
         for end in ends { _ = fcntl(end, F_SETFD, FD_CLOEXEC) }
         let deadline = clock.now.advanced(by: timeout)

@@ -1,4 +1,5 @@
-/// The place of a request in a run; see ``StoreFacets/sendsRuns(of:)``. It keeps the order when tasks resume in another one, or requests are retried.
+/// The place of a request in a run; see ``StoreFacets/sendsRuns(of:)``. It keeps the order when tasks resume
+/// in another one, or requests are retried.
 ///
 /// All requests of a run have to be made on the store's executor.
 package protocol RequestTurn: AnyObject, Sendable {
