@@ -62,7 +62,6 @@ struct BenchCommand: AsyncParsableCommand {
     func run() async throws {
         try SignalSource.obeyDefaults()
         let choice = try store.choice
-        store.warn(about: choice)
         var violations = 0
         for scenario in scenarios {
             let result = try await Benchmark(

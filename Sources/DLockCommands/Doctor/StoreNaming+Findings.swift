@@ -8,7 +8,7 @@ extension StoreNaming {
     {
         let check = Finding.Check("store", why: "Only processes that use the same store exclude each other.")
         let remedy = "Name one store for all processes, in \(file.path) or in DLOCK_STORE."
-        var problems = choice.store.warnings.map { check.warning($0, remedy: remedy) }
+        var problems: [Finding] = []
         if choice.kind?.isWithinProcess == true {
             problems.append(check.warning("the locks are visible only to this process", remedy: remedy))
         }

@@ -25,9 +25,7 @@ extension StoreNaming {
         quiet: Bool,
         _ configure: (inout LockConfiguration) -> Void
     ) throws -> OpenedStore {
-        let choice = try choice ?? self.choice
-        warn(about: choice, quiet: quiet)
-        return try openStore(choice, storeLogger: quiet ? .silent : .console, configure)
+        try openStore(choice ?? self.choice, storeLogger: quiet ? .silent : .console, configure)
     }
 
     /// The same, for a command that reports the warnings itself.
@@ -66,9 +64,7 @@ extension StoreNaming {
     /// - Throws: ``LockError``.
     func openIfPresent(quiet: Bool = false) throws -> LockService? {
         let choice = try choice
-        guard choice.store.isMissing() else { return try openService(choice, quiet: quiet) }
-        warn(about: choice, quiet: quiet)
-        return nil
+        return choice.store.isMissing() ? nil : try openService(choice, quiet: quiet)
     }
 
     /// Opens the store for a command that only reads or removes existing locks: a folder that does not exist holds
@@ -93,11 +89,5 @@ extension StoreNaming {
     func checkStoreOfLease() throws {
         guard try choice.isDefault else { return }
         throw LockError.invalid("no store is named; name the store of the lease with --store or DLOCK_STORE")
-    }
-
-    /// Prints the likely mistakes in the store's URL.
-    func warn(about choice: StoreChoice, quiet: Bool = false, write: (String) -> Void = Console.error) {
-        if quiet { return }
-        for text in choice.store.warnings { write("warning: \(text)") }
     }
 }

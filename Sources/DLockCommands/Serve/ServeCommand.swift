@@ -107,7 +107,6 @@ struct ServeCommand: AsyncParsableCommand {
         if let simulation { return (simulation.open(configure), nil) }
         let choice = try namedStore()
         try choice.checkIsShared()
-        store.warn(about: choice, write: warnings.send)
         let logger = Logger(label: "dlock") { _ in ConsoleLogHandler(write: warnings.send) }
         let opened = try store.openStore(choice, storeLogger: logger, configure)
         // File locks would end with this process if it were killed. A guard process keeps them for the owner.

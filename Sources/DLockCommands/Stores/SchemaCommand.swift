@@ -55,7 +55,6 @@ struct SchemaCommand: AsyncParsableCommand {
             guard choice.kind?.name == StoreKind.postgres.name else {
                 throw LockError.invalid("only PostgreSQL has a schema; use --store postgres://user@host/database")
             }
-            for text in choice.store.warnings { Console.error("warning: \(text)") }
             let configuration = try PostgresConfiguration(
                 url: choice.text,
                 fallbackPasswordVariable: StoreKind.postgres.passwordVariable,

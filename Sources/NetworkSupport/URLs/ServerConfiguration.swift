@@ -52,9 +52,6 @@ package protocol ServerConfiguration: Sendable {
     /// Whether a text names these servers without one of the ``schemes``.
     static func isOtherNotation(_ text: String) -> Bool
 
-    /// Likely mistakes in a valid URL.
-    static func warnings(url: String, environment: (String) -> String?) -> [String]
-
     /// Checks the configuration without asking a server and without reading files.
     func validate() throws(LockError)
 
@@ -76,7 +73,6 @@ extension ServerConfiguration {
     package static var negotiatesTLS: Bool { false }
     package static var longestLoginPause: Duration { .seconds(4) }
     package static func isOtherNotation(_ text: String) -> Bool { false }
-    package static func warnings(url: String, environment: (String) -> String?) -> [String] { [] }
     package var currentPasswords: [String?] { [try? credentials?.secret.current()] }
 
     /// Applies the values of those ``options`` that have one.

@@ -34,7 +34,6 @@ extension StoreKind {
                 try open(read.withPassword(from: provider), logger)
             }
             store.checks = { await checks(read, $0) }
-            store.warnings = Configuration.warnings(url: url, environment: environment)
             return store
         }
         kind.isOtherNotation = { Configuration.isOtherNotation($0) }

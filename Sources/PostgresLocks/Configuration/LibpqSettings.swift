@@ -55,8 +55,6 @@ struct LibpqSettings {
 
     /// The settings, by keyword.
     var values: [String: String]
-    /// The variables that choose the server or the database, although the URL names a host.
-    private(set) var addressVariables: [String] = []
 
     init(_ text: String, _ environment: (String) -> String?) throws(LockError) {
         let url = try ServerURL<PostgresConfiguration>(ConnectionString.url(text))
@@ -124,7 +122,7 @@ struct LibpqSettings {
         }
     }
 
-    /// Takes missing settings from the `PG*` variables, and records which of those select the locks.
+    /// Takes missing settings from the `PG*` variables.
     private mutating func fillIn(from environment: (String) -> String?) throws(LockError) {
         let written = values
         for (name, variable) in Self.variables { setDefault(name, environment(variable)) }
@@ -133,10 +131,23 @@ struct LibpqSettings {
             throw .invalid("\(place) takes the name of a database, not a connection string")
         }
         if written["options"] == nil { values["options"] = values["options"].flatMap(Self.withoutReadOnly) }
-        guard written["host"] != nil else { return }
-        var keywords = [values["dbname"] == nil ? "user" : "dbname"]
-        if values["port"] != "\(PostgresConfiguration.usualPort)" { keywords.append("port") }
-        addressVariables = keywords.filter { written[$0] != values[$0] }.compactMap { Self.variables[$0] }
+        if written["host"] != nil { try refuseOtherAddress(than: written) }
+    }
+
+    /// Refuses a variable that moves the locks of a URL to another port or database. It may be meant for the locked
+    /// command, and the processes that lack it would not be excluded.
+    private func refuseOtherAddress(than written: [String: String]) throws(LockError) {
+        func port(in settings: [String: String]) -> String { settings["port"] ?? "\(PostgresConfiguration.usualPort)" }
+        func database(in settings: [String: String]) -> String? { settings["dbname"] ?? settings["user"] }
+        func refusal(of variable: String, part: String) -> LockError {
+            .invalid(
+                "the URL names a host, but \(variable) would choose the \(part) of the locks; add the \(part) to the URL"
+            )
+        }
+        if port(in: values) != port(in: written) { throw refusal(of: "PGPORT", part: "port") }
+        if database(in: values) != database(in: written) {
+            throw refusal(of: values["dbname"] == nil ? "PGUSER" : "PGDATABASE", part: "database")
+        }
     }
 
     /// A lock has to write, so a read-only `PGOPTIONS` can only be meant for the command.

@@ -14,6 +14,7 @@ extension PostgresConfiguration {
     /// As in libpq, the `PG*` variables, `~/.pgpass` and `~/.postgresql` fill in what the URL leaves out.
     /// Without `HOME`, `~` is the home folder in the user database. Some details differ from libpq:
     ///
+    /// - If the URL names a host, a variable that would select another port or database is refused.
     /// - A URL that repeats an `ssl…` option, `channel_binding` or `require_auth` is refused. Of libpq's other options
     ///   the last value counts.
     /// - A `.pgpass` that others can read is an error, not a warning. So is a missing `sslrootcert`.
@@ -52,12 +53,4 @@ extension PostgresConfiguration {
     }
 
     package static func isOtherNotation(_ text: String) -> Bool { ConnectionString.isRecognized(text) }
-
-    /// Warns of each `PG*` variable that selects the port or the database. Processes that differ in it would not
-    /// exclude each other.
-    package static func warnings(url: String, environment: (String) -> String?) -> [String] {
-        ((try? LibpqSettings(url, environment))?.addressVariables ?? []).map {
-            "\($0) selects the locks, so a process with another value gets others; write the port and the database in the URL"
-        }
-    }
 }

@@ -61,7 +61,7 @@ import Testing
             "PGHOST": "h", "PGPORT": "1", "PGUSER": "u", "PGDATABASE": "d", "PGSSLMODE": "require", "PGPASSWORD": "pg",
         ]
         #expect(try read("postgres://", variables).publicURL == "postgres://u@h:1/d?sslmode=require")
-        #expect(try read("postgres://v@i/e?sslmode=allow", variables).publicURL == "postgres://v@i:1/e?sslmode=allow")
+        #expect(try read("postgres://i:2/e?sslmode=allow", variables).publicURL == "postgres://u@i:2/e?sslmode=allow")
         #expect(try read("postgres://", variables).credentials?.password == "pg")
         variables["OWN"] = "own"
         #expect(try read("postgres://", variables).credentials?.password == "own")
@@ -124,16 +124,28 @@ import Testing
     }
 
     @Test(arguments: [
-        ("u@db:1/x", "PGPORT", false), ("u@db/x", "PGPORT", true), ("", "PGPORT", false), ("u@db", "PGDATABASE", true),
-        ("db/x", "PGDATABASE", false), ("db", "PGUSER", true), ("db/x", "PGUSER", false),
+        ("u@db/x", "PGPORT"), ("/x?host=/tmp", "PGPORT"), ("u@db", "PGDATABASE"), ("db", "PGDATABASE"),
+        ("db", "PGUSER"),
     ])
-    func `A PG variable that selects the port or database of a named host gives a warning`(
+    func `A PG variable that would select the port or database of a named host is refused`(
         _ rest: String,
-        _ name: String,
-        warns: Bool
+        _ variable: String
+    ) async {
+        await expectError("invalid", saying: variable) { try read("postgres://" + rest, [variable: "7"]) }
+    }
+
+    @Test(arguments: [
+        ("u@db:1/x", "PGPORT", "7"), ("u@db/x", "PGPORT", "5432"), ("u@db/x", "PGDATABASE", "y"),
+        ("u@db", "PGDATABASE", "u"), ("u@db", "PGUSER", "v"),
+    ])
+    func `A PG variable that leaves the locks where they are is accepted`(
+        _ rest: String,
+        _ variable: String,
+        _ value: String
     ) throws {
-        let store = try StoreKind.postgres.read("postgres://" + rest) { $0 == name ? "7" : nil }
-        #expect(store.warnings.map { $0.hasPrefix(name) } == (warns ? [true] : []))
+        let (plain, completed) = (try read("postgres://" + rest), try read("postgres://" + rest, [variable: value]))
+        #expect(completed.serverNames == plain.serverNames)
+        #expect(completed.database ?? completed.user == plain.database ?? plain.user)
     }
 
     @Test func `Without HOME, pgpass is looked up in the home folder from the user database`() throws {

@@ -13,8 +13,6 @@ public struct NamedStore: Sendable {
     public var checks: (@Sendable (Checkup) async -> [Finding])?
     /// Opens the store with a closure in place of its ``StoreKind/passwordVariable``; `nil` if it takes none.
     package var openWithPassword: (@Sendable (PasswordProvider, Logger) throws(LockError) -> any LockStore)?
-    /// Likely mistakes in the URL.
-    package var warnings: [String] = []
 
     /// Describes a store.
     ///

@@ -18,6 +18,14 @@ import Testing
         }
     }
 
+    @Test func `A variable for the command does not move the lock to another database`() async throws {
+        try await withTool { tool in
+            let finished = try await tool.shell(#"dlock run --store "postgres://app@$PGHOST:$PGPORT" a -- echo ran"#)
+            #expect(finished.output.isEmpty && finished.exitCode == 64, "\(finished)")
+            #expect(finished.errors.contains("PGDATABASE would choose the database"), "\(finished)")
+        }
+    }
+
     @Test func `A command gets the PG variables and the token for the guard`() async throws {
         try await withTool { tool in
             let script = #"""
