@@ -21,7 +21,9 @@ enum JSONValue: Hashable, Sendable {
 
     /// The members that have a value.
     static func members(_ members: KeyValuePairs<String, JSONValue?>) -> [Member] {
-        members.compactMap { name, value in value.map { Member(name: name, value: $0) } }
+        var present: [Member] = []
+        present.add(members)
+        return present
     }
 
     /// An object of the members that have a value.
@@ -89,6 +91,20 @@ enum JSONValue: Hashable, Sendable {
     /// Appends a JSON string that is safe on a terminal: characters that `printable` makes visible are escaped.
     private static func write(quoting text: String, to bytes: inout [UInt8]) {
         bytes.append(UInt8(ascii: "\""))
+        if text.utf8.allSatisfy(isPlain) {
+            bytes += text.utf8
+        } else {
+            write(escaping: text, to: &bytes)
+        }
+        bytes.append(UInt8(ascii: "\""))
+    }
+
+    private static func isPlain(_ byte: UInt8) -> Bool {
+        (UInt8(ascii: " ")...UInt8(ascii: "~")).contains(byte) && byte != UInt8(ascii: "\"")
+            && byte != UInt8(ascii: "\\")
+    }
+
+    private static func write(escaping text: String, to bytes: inout [UInt8]) {
         for scalar in text.unicodeScalars {
             switch scalar {
             case "\"": bytes += #"\""#.utf8
@@ -101,6 +117,12 @@ enum JSONValue: Hashable, Sendable {
             default: bytes += scalar.utf8
             }
         }
-        bytes.append(UInt8(ascii: "\""))
+    }
+}
+
+extension [JSONValue.Member] {
+    /// Appends the members that have a value.
+    mutating func add(_ members: KeyValuePairs<String, JSONValue?>) {
+        for case (let name, let value?) in members { append(JSONValue.Member(name: name, value: value)) }
     }
 }

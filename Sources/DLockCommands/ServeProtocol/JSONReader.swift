@@ -14,6 +14,8 @@ struct JSONReader {
     private var position = 0
 
     static func members(of line: [UInt8]) throws(LockError) -> [JSONValue.Member] {
+        // Validation has a high fixed cost, so it is done for the whole line.
+        guard String(validating: line, as: UTF8.self) != nil else { throw malformed }
         var reader = Self(bytes: line)
         guard case .object(let members) = try reader.value(depth: 1), reader.next == nil else { throw malformed }
         return members
@@ -83,7 +85,7 @@ struct JSONReader {
             _ = take("+") || take("-")
             try skipDigits()
         }
-        let text = try text(since: start)
+        let text = text(since: start)
         if let integer = Int64(text) { return .integer(integer) }
         guard let number = Double(text) else { throw Self.malformed }
         return .number(number)
@@ -99,19 +101,19 @@ struct JSONReader {
 
     private mutating func string() throws(LockError) -> String {
         try expect("\"")
-        var string = try plainText()
+        var string = plainText()
         while !take("\"") {
             string += try escapes()
-            string += try plainText()
+            string += plainText()
         }
         return string
     }
 
     /// Reads up to the next quote, escape or control character.
-    private mutating func plainText() throws(LockError) -> String {
+    private mutating func plainText() -> String {
         let start = position
         while let next, next >= " ", next != "\"", next != "\\" { position += 1 }
-        return try text(since: start)
+        return text(since: start)
     }
 
     /// Reads all consecutive escapes, since a surrogate pair takes two.
@@ -158,8 +160,7 @@ struct JSONReader {
         while position < bytes.count, Self.isSpace(bytes[position]) { position += 1 }
     }
 
-    private func text(since start: Int) throws(LockError) -> String {
-        guard let text = String(validating: bytes[start..<position], as: UTF8.self) else { throw Self.malformed }
-        return text
+    private func text(since start: Int) -> String {
+        String(decoding: bytes[start..<position], as: UTF8.self)
     }
 }

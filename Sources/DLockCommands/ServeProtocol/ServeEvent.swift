@@ -46,6 +46,9 @@ enum ServeEvent: Equatable, Sendable {
     case error(ServeFailure)
     case warning(String)
 
+    /// Enough for an ordinary `held`.
+    private static let usualMembers = 6
+
     var id: Int64? {
         switch self {
         case .held(let id, _, _), .renewed(let id, _), .lost(let id, _), .released(let id), .ended(let id, _, _): id
@@ -70,40 +73,50 @@ enum ServeEvent: Equatable, Sendable {
 
     /// Appends the event as a line of JSON.
     func write(to bytes: inout [UInt8]) {
-        JSONValue.object(JSONValue.members(["event": .string(name), "id": id.map(JSONValue.integer)]) + details).write(
-            to: &bytes
-        )
+        // Every lock causes two events, so their members share one allocation.
+        var members: [JSONValue.Member] = []
+        members.reserveCapacity(Self.usualMembers)
+        members.add(["event": .string(name), "id": id.map(JSONValue.integer)])
+        addDetails(to: &members)
+        JSONValue.object(members).write(to: &bytes)
         bytes.append(UInt8(ascii: "\n"))
     }
 
-    private var details: [JSONValue.Member] {
+    private func addDetails(to members: inout [JSONValue.Member]) {
         switch self {
-        case .hello: Self.greeting
-        case .waiting(_, let time): JSONValue.members(["seconds": .number(time / .seconds(1))])
-        case .held(_, let grant, let deadline): grant.members + (deadline?.members ?? [])
-        case .renewed(_, let deadline): deadline.members
-        case .lost(_, let failure): failure.explanation
-        case .released: []
+        case .hello:
+            members.add([
+                "protocol": .integer(1),
+                "version": .string(VersionText.version),
+                "ops": .array(ServeRequest.Operation.allCases.map { .string($0.rawValue) }),
+            ])
+        case .waiting(_, let time):
+            members.add(["seconds": .number(time / .seconds(1))])
+        case .held(_, let grant, let deadline):
+            grant.add(to: &members)
+            deadline?.add(to: &members)
+        case .renewed(_, let deadline):
+            deadline.add(to: &members)
+        case .lost(_, let failure):
+            failure.addExplanation(to: &members)
+        case .released:
+            break
         case .ended(_, let failure, let isPending):
-            (failure?.members ?? []) + JSONValue.members(["pending": isPending ? .boolean(true) : nil])
-        case .answered(_, let answer): [answer]
-        case .error(let failure): failure.members
-        case .warning(let message): JSONValue.members(["message": .string(printable(message))])
+            failure?.add(to: &members)
+            members.add(["pending": isPending ? .boolean(true) : nil])
+        case .answered(_, let answer):
+            members.append(answer)
+        case .error(let failure):
+            failure.add(to: &members)
+        case .warning(let message):
+            members.add(["message": .string(printable(message))])
         }
-    }
-
-    private static var greeting: [JSONValue.Member] {
-        JSONValue.members([
-            "protocol": .integer(1),
-            "version": .string(VersionText.version),
-            "ops": .array(ServeRequest.Operation.allCases.map { .string($0.rawValue) }),
-        ])
     }
 }
 
 extension ServeEvent.Grant {
-    fileprivate var members: [JSONValue.Member] {
-        JSONValue.members([
+    fileprivate func add(to members: inout [JSONValue.Member]) {
+        members.add([
             "tokens": Self.decimalStrings(tokens),
             "guard_tokens": Self.decimalStrings(guardTokens),
             "resources": resources.map { .array($0.map(JSONValue.string)) },
@@ -119,18 +132,19 @@ extension ServeEvent.Grant {
 }
 
 extension ServeEvent.Deadline {
-    fileprivate var members: [JSONValue.Member] {
-        JSONValue.members(["deadline": .number(seconds), "reason": .string(reason.protocolWord)])
+    fileprivate func add(to members: inout [JSONValue.Member]) {
+        members.add(["deadline": .number(seconds), "reason": .string(reason.protocolWord)])
     }
 }
 
 extension ServeFailure {
-    fileprivate var members: [JSONValue.Member] {
-        JSONValue.members(["error": .string(kind)]) + explanation
-            + JSONValue.members(["url_problem": urlProblem.map(JSONValue.string)])
+    fileprivate func add(to members: inout [JSONValue.Member]) {
+        members.add(["error": .string(kind)])
+        addExplanation(to: &members)
+        members.add(["url_problem": urlProblem.map(JSONValue.string)])
     }
 
-    fileprivate var explanation: [JSONValue.Member] {
-        JSONValue.members(["reason": reason.map(JSONValue.string), "message": .string(message)])
+    fileprivate func addExplanation(to members: inout [JSONValue.Member]) {
+        members.add(["reason": reason.map(JSONValue.string), "message": .string(message)])
     }
 }
