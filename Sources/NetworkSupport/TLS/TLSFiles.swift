@@ -115,6 +115,10 @@ struct TLSFiles: Equatable, Sendable {
         guard bytes.count <= maximumLength else {
             throw .invalid("\(what) \(path) is larger than \(maximumLength) bytes")
         }
+        // As the `>` of Windows PowerShell writes it.
+        guard !bytes.starts(with: [0xFF, 0xFE]) else {
+            throw .invalid("\(what) \(path) is in UTF-16; save it as UTF-8")
+        }
         return bytes
     }
 }

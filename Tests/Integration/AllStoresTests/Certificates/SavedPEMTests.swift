@@ -1,6 +1,7 @@
 import DistributedLocks
 import Foundation
 import ServerSupport
+import TestSupport
 import Testing
 
 @testable import NetworkSupport
@@ -25,5 +26,16 @@ import Testing
         ]
         #expect(try TLSFiles(options).trustedCertificates()?.count == 2)
         #expect(throws: Never.self) { try TLSClient(options) }
+    }
+
+    @Test func `The error for a file in UTF-16 names its encoding`() async throws {
+        let files = try await TestCertificates.make()
+        let text = try String(contentsOfFile: files.authority.certificate, encoding: .utf8)
+        let folder = TemporaryFolder()
+        let bytes: [UInt8] = [0xFF, 0xFE] + text.utf8.flatMap { [$0, 0] }
+        var options = ServerTLS()
+        options.trustRoots = try folder.file("ca.pem", bytes, mode: 0o644)
+        await expectError("invalid", saying: "is in UTF-16") { [options] in try TLSFiles(options) }
+        withExtendedLifetime((files, folder)) {}
     }
 }
