@@ -12,8 +12,10 @@ extension StoreNaming {
         if choice.kind?.isWithinProcess == true {
             problems.append(check.warning("the locks are visible only to this process", remedy: remedy))
         }
+        // Those processes lack libpq's variables too.
+        let bareEnvironment: (String) -> String? = { $0.hasPrefix("PG") ? nil : environment($0) }
         if choice.source == .variable, let text = try? file.read(),
-            let other = try? StoreRegistry.standard.store(at: text, environment: environment),
+            let other = try? StoreRegistry.standard.store(at: text, environment: bareEnvironment),
             other.url != choice.store.url
         {
             let found = "cron, sudo and systemd lack DLOCK_STORE, and use \(other.url) from \(file.path)"

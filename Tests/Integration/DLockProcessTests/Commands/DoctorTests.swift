@@ -63,6 +63,16 @@ import Testing
         withExtendedLifetime(folder) {}
     }
 
+    @Test func `The store of the machine is read without the PG variables of this shell`() throws {
+        let folder = TemporaryFolder()
+        let file = StoreFile(path: try folder.file("store", "postgres://app@db1\n", mode: 0o644))
+        let variables = ["DLOCK_STORE": "postgres://app@db1/shop", "PGDATABASE": "shop"]
+        let environment: (String) -> String? = { variables[$0] }
+        let findings = Line().findings(about: try Line().find(environment, file), environment, file)
+        findings.expect(.warning, "store", saying: "use postgres://app@db1:5432 from \(file.path)")
+        withExtendedLifetime(folder) {}
+    }
+
     @Test func `The text has a section for each server, and no control characters of a server`() {
         let check = Finding.Check("eviction", why: "It matters.")
         let findings =
