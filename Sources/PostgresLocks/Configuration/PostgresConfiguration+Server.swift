@@ -96,6 +96,18 @@ extension PostgresConfiguration: ServerConfiguration {
     var role: String { credentials?.user ?? user ?? SystemUser.current?.name ?? "" }
 
     package func validate() throws(LockError) {
+        try validateSettings()
+        // libpq would take the name of the process's user. Then two users, such as root under cron, would not exclude
+        // each other.
+        guard database != nil || credentials?.user != nil || user != nil else {
+            throw .invalid(
+                "each user would lock in a database of their own; add the database: postgres://host/DATABASE"
+            )
+        }
+    }
+
+    /// Checks each setting. A program may still add missing ones.
+    func validateSettings() throws(LockError) {
         try validateServers()
         try validateOptions()
         let texts = [credentials?.user, user, database, applicationName, serverOptions].compactMap(\.self)

@@ -15,6 +15,7 @@ extension PostgresConfiguration {
     /// Without `HOME`, `~` is the home folder in the user database. Some details differ from libpq:
     ///
     /// - If the URL names a host, a variable that would select another port or database is refused.
+    /// - A store needs a database or a user. The user of the process never selects the database.
     /// - A URL that repeats an `ssl…` option, `channel_binding` or `require_auth` is refused. Of libpq's other options
     ///   the last value counts.
     /// - A `.pgpass` that others can read is an error, not a warning. So is a missing `sslrootcert`.
@@ -49,7 +50,7 @@ extension PostgresConfiguration {
                 environment: environment
             ).map { ServerCredentials(user: nil, secret: $0) }
         }
-        try validate()
+        try validateSettings()
     }
 
     package static func isOtherNotation(_ text: String) -> Bool { ConnectionString.isRecognized(text) }

@@ -56,7 +56,7 @@ public struct PostgresConfiguration: Hashable, Sendable {
     public var credentials: ServerCredentials?
     /// A file in the format of `.pgpass`. It is reread for each login.
     public var passwordFile: String?
-    /// The database; `nil` for the one with the name of the role.
+    /// The database; `nil` for the one with the name of the role, which then has to be given.
     public var database: String?
     /// The schema with the locks. All clients of a lock must use the same.
     public var schema = "dlock"

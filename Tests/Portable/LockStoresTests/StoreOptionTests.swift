@@ -30,7 +30,7 @@ private struct OptionCase: Sendable, CustomTestStringConvertible {
         case ("Redis", _) where isForSentinels: "redis+sentinel://127.0.0.1:1/main?\(query)"
         case ("Redis", "address-map"): "redis+cluster://127.0.0.1:1?\(query)"
         case ("Kubernetes", _): "kubernetes://nowhere?\(query)"
-        case ("PostgreSQL", _): "postgres://127.0.0.1:1?\(query)"
+        case ("PostgreSQL", _): "postgres://127.0.0.1:1/shop?\(query)"
         case (_, "ca"), (_, "cert"), (_, "key"), (_, "server-name"), (_, "fingerprint"):
             "\(tlsScheme)://127.0.0.1:1?\(query)"
         case ("ZooKeeper", _): "zookeeper://user@127.0.0.1:1?\(query)"

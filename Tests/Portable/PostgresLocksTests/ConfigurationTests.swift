@@ -148,6 +148,14 @@ import Testing
         #expect(completed.database ?? completed.user == plain.database ?? plain.user)
     }
 
+    @Test(arguments: ["postgres://db", "postgres://", "host=db password=p"])
+    func `A store whose database would depend on the user of the process is refused`(_ url: String) async throws {
+        var configuration = try read(url)
+        await expectError("invalid", saying: "add the database") { [configuration] in try PostgresStore(configuration) }
+        configuration.user = "app"
+        try configuration.validate()
+    }
+
     @Test func `Without HOME, pgpass is looked up in the home folder from the user database`() throws {
         let home = getpwuid(geteuid()).map { String(cString: $0.pointee.pw_dir) + "/.pgpass" }
         #expect(try read("postgres://db?sslmode=disable", ["HOME": ""]).passwordFile == home)

@@ -102,13 +102,13 @@ import ZooKeeperLocks
         #expect(error?.description.contains("pass a MultiThreadedEventLoopGroup") == true)
     }
 
-    @Test(arguments: ["redis", "zookeeper", "postgres"])
+    @Test(arguments: ["redis://", "zookeeper://", "postgres://app@"])
     func `A store closes while a silent server holds up its handshake`(_ scheme: String) async throws {
         let server = try await ServerBootstrap(group: MultiThreadedEventLoopGroup.singleton).bind(
             host: "127.0.0.1",
             port: 0
         ).get()
-        await expectCleanShutdown("\(scheme)://127.0.0.1:\(try #require(server.localAddress?.port))", isSilent: true)
+        await expectCleanShutdown("\(scheme)127.0.0.1:\(try #require(server.localAddress?.port))", isSilent: true)
         try await server.close()
     }
 }
