@@ -235,7 +235,10 @@ struct ServeJobTests {
         #expect(scene.story(of: 2) == ["held", "not_recorded"])
         #expect(scene.warnings.count { $0.contains("\"job\" may not be recorded") } == 1)
         scene.store.reconnect()
-        await scene.session.close()
+        // The writes of the histories are still being retried, and closing may wait a second for one.
+        async let closed: Void = scene.session.close()
+        await scene.clock.advance(by: .seconds(30))
+        await closed
     }
 
     @Test func `A finished job is lost if the store says that its lock is gone`() async throws {
