@@ -64,9 +64,11 @@ extension HistoryPage {
         let start = fields.map { ($0 ?? "") + "\t" }.joined()
         // Earlier versions ignore the fields after the label.
         var end = record.wasReplaced ? "\t" + replacedWord : ""
-        // A job is never replaced, and has no resource or sequence number, which leaves room for its slot.
-        if let slot = record.slot { end = "\t\t" + field(slot, limit: 64) }
-        return start + field(holder.label, limit: longestLine - start.utf8.count - end.utf8.count) + end
+        let room = longestLine - start.utf8.count
+        // A job is never replaced, and has no resource or sequence number, which leaves room for its slot. A damaged
+        // record may have them all, and its label still needs room for the ellipsis.
+        if let slot = record.slot { end = "\t\t" + field(slot, limit: min(64, room - "\t\t…".utf8.count)) }
+        return start + field(holder.label, limit: room - end.utf8.count) + end
     }
 
     private static func field(_ text: String?, limit: Int) -> String {
