@@ -238,6 +238,20 @@ import Testing
         await back.close()
     }
 
+    /// An acquire makes the file before it writes it. A full disk, or another process, may come in between.
+    @Test func `Tokens grow although a step without a grant is the first to write a new file`() async throws {
+        let store = try room.store()
+        let token = try await store.take(try claim("x")).token
+        await store.close()
+        let file = open("\(room.path)/locks/x.lock", O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o600)
+        try #require(file >= 0)
+        close(file)
+        let back = try room.store(wallClock: WallClock { UnixTime(microseconds: -5) })
+        #expect(try await back.status(of: LockName("x")).holders.isEmpty)
+        #expect(try await back.take(try claim("x")).token.rawValue == token.rawValue + 1)
+        await back.close()
+    }
+
     // MARK: A process that is stopped in a critical section
 
     @Test func `Requests for a file with a stuck guard end at their wait limits`() async throws {

@@ -134,7 +134,9 @@ final class FileSession: Sendable {
                 found throws(LockError) in
                 name = found
                 var step = QueueStep(context: context(), name: found, file: file.identity)
-                if queue.isNew { step.context.floor = try floorOfNew(step.context.floor) }
+                // A new file continues the tokens of the removed one. It has to store that number, since this step may
+                // grant nothing.
+                if queue.isNew { queue.control.lastToken = try tokenFloor.read(makeRoom: peers.makeRoom) }
                 let result = try change(&queue, &step)
                 try follow(&queue, &step)
                 (news, hasNews) = (step.news, step.hasNews)
@@ -148,12 +150,6 @@ final class FileSession: Sendable {
             }
             throw error
         }
-    }
-
-    /// The token floor of a new file, after the tokens of the removed one.
-    private func floorOfNew(_ floor: FencingToken) throws(LockError) -> FencingToken {
-        let last = try tokenFloor.read(makeRoom: peers.makeRoom)
-        return max(floor, FencingToken(rawValue: last.rawValue + 1))
     }
 
     private func context() -> QueueContext<SessionTag> {
