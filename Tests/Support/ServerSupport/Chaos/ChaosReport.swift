@@ -56,7 +56,7 @@ package struct ChaosReport: Sendable, CustomStringConvertible {
         foreignGrants = peers.count
         let holds = transcripts.flatMap(\.holds) + peers
         var events = transcripts.flatMap(\.events) + peers.map(Self.request)
-        for hold in holds { events += Self.events(of: hold, records) }
+        for hold in holds { events += Self.events(of: hold, records, ttl: options.ttl) }
         events.append(LockEvent(.faultsEnded, at: .nanoseconds(faultsEnded)))
         events += remains.map { LockEvent(.remains($0), at: .nanoseconds(finished)) }
 
@@ -96,10 +96,14 @@ package struct ChaosReport: Sendable, CustomStringConvertible {
         return LockEvent(asked, at: .nanoseconds(hold.start))
     }
 
-    private static func events(of hold: ChaosHold, _ records: [ChaosRecord]) -> [LockEvent] {
+    private static func events(of hold: ChaosHold, _ records: [ChaosRecord], ttl: Duration) -> [LockEvent] {
         var rest: ChaosHold? = hold
         for record in records where record.fault.loss == .everything {
             rest = rest?.without(record.begin...record.end)
+        }
+        // Other libraries have no tokens, and ignore the restart grace. So they may meet a holder from before the loss.
+        for record in records where record.fault.loss == .notes && hold.token == nil {
+            rest = rest?.without(record.begin...record.end + Int(ttl / .nanoseconds(1)))
         }
         guard let rest else {
             let denied = LockEvent.Kind.denied(hold.id, reason: "the servers may have forgotten the grant")
