@@ -107,6 +107,17 @@ import Testing
         #expect(!report([asked, holder("p2", token: 2, 30, 35)], [fault(.everything, 15, 20)]).violations.isEmpty)
     }
 
+    @Test func `The restart grace binds all but other libraries, which are excused for one lease`() {
+        let restart = [fault(.notes, 15, 20)]
+        let earlier = holder("p1", token: 1, 10, 5_000)
+        let graceEnd = 20 + Int(ChaosOptions().ttl / .milliseconds(1))
+        #expect(report([earlier], restart, peers: [peer(graceEnd - 1, graceEnd + 10)]).violations.isEmpty)
+        #expect(!report([earlier], restart, peers: [peer(graceEnd, graceEnd + 10)]).violations.isEmpty)
+        #expect(!report([earlier], restart, peers: [peer(12, 30)]).violations.isEmpty)
+        #expect(!report([earlier], restart, peers: [peer(22, 30, token: 2)]).violations.isEmpty)
+        #expect(!report([earlier, holder("p2", token: 2, 22, 30)], restart).violations.isEmpty)
+    }
+
     @Test func `A fault by which servers lose nothing excuses nothing`() {
         let holds = [holder("p1", token: 1, 10, 30), holder("p2", token: 2, 22, 40)]
         #expect(!report(holds, [fault(.nothing, 15, 20)]).violations.isEmpty)
