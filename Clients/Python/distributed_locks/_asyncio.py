@@ -12,14 +12,12 @@ if TYPE_CHECKING:
 else:
 
     class _LazyAsyncio:
-        _module = None
-
         def __getattr__(self, name):
-            if self._module is None:
-                import asyncio
+            import asyncio
 
-                self._module = asyncio
-            return getattr(self._module, name)
+            # A lock looks up nine names, and this method is slow. Unlike a copy, a shared namespace shows later patches.
+            self.__dict__ = vars(asyncio)
+            return getattr(asyncio, name)
 
     asyncio = _LazyAsyncio()
 

@@ -44,3 +44,19 @@ class ImportTests(LocksTest):
             print("asyncio" in sys.modules)
         """)
         self.assertEqual(words, ["False"])
+
+    def test_a_patch_of_asyncio_counts_after_its_first_use(self):
+        words = self.run_program("""
+            import asyncio
+            from unittest import mock
+
+            async def main():
+                async with locks.lock("a"):
+                    pass
+                with mock.patch("asyncio.current_task", wraps=asyncio.current_task) as current_task:
+                    async with locks.lock("a"):
+                        print(current_task.called)
+
+            asyncio.run(main())
+        """)
+        self.assertEqual(words, ["True"])
